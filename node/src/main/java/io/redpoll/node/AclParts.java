@@ -39,8 +39,9 @@ final class AclParts {
         if (cluster != null) {
             var control = cluster.control();
             accounts.joinCluster(changes, control.savedMap().getUsers(), stateDirectory, commands);
-            control.checkUsers(next -> changes.canLoad(next, commands));
-            control.onMap(map -> changes.applyClusterUsers(map.map().getUsers(), commands));
+            control.setUsersValidator(next -> changes.canLoad(next, commands));
+            control.addMapListener(
+                    map -> changes.applyClusterUsers(map.clusterMap().getUsers(), commands));
         }
     }
 }

@@ -85,7 +85,7 @@ final class ClusterParts implements AutoCloseable {
                 state, replication.announced, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
         var sentinels = new SentinelHosting(
                 control, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
-        keyspace.retainSlots(slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
+        keyspace.retainSlots(slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
         staleKeys = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
         slotReceiver = new SlotReceiver(
                 state,
@@ -94,9 +94,9 @@ final class ClusterParts implements AutoCloseable {
                 dispatch.internalClients,
                 dispatch.flushCount::get,
                 staleKeys,
-                control::applyNow,
-                member::isSafe);
-        returningSlots = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteCopies);
+                control::applyMapAndWait,
+                member::isCrashSafe);
+        returningSlots = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteStaleCopies);
         var ownShard = new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.size(0) > 0);
         meetService = new ClusterMeetService(state, control, sentinels, peers, returningSlots, ownShard);
         readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
@@ -115,22 +115,22 @@ final class ClusterParts implements AutoCloseable {
                 clock,
                 () -> ClusterConfig.migrationPauseMsMax(config));
         slotImports = new SlotImports(state, peers, clock);
-        control.onMap(slotImports::mapChanged);
-        bus = new Bus(state::slots, peers);
+        control.addMapListener(slotImports::onMapChanged);
+        bus = new Bus(state::slotMap, peers);
         config.subscribe(
                 ExternalAccessConfig::of,
-                next -> control.announce(self -> NodeAnnouncement.withClientAddress(self, next)));
+                next -> control.updateAnnouncement(self -> NodeAnnouncement.withClientAddress(self, next)));
         config.subscribe(
                 ClusterConfig::announcedTimeoutMs,
-                next -> control.announce(
+                next -> control.updateAnnouncement(
                         self -> self.toBuilder().setNodeTimeoutMs(next).build()));
         config.subscribe(
                 ClusterConfig::availabilityZone,
-                next -> control.announce(
+                next -> control.updateAnnouncement(
                         self -> self.toBuilder().setAvailabilityZone(next).build()));
         config.subscribe(
                 now -> ClusterConfig.of(now).announceHostname(),
-                next -> control.announce(
+                next -> control.updateAnnouncement(
                         self -> self.toBuilder().setHostname(next).build()));
         state.configure(config.subscribe(ClusterDownConfig::of, next -> {
             state.configure(next);
@@ -143,11 +143,11 @@ final class ClusterParts implements AutoCloseable {
 
     /// Passes each new cluster map to the parts that depend on the role or on the slots.
     void followMap(ShardMember member, KeyWaits keyWaits, Channels channels) {
-        control.onMap(member::mapChanged);
-        control.onMap(map -> keyWaits.redirectAll());
-        control.onMap(map -> channels.endSubscriptionsOfLostSlots(
-                slot -> map.isOwnShard(slot) || map.stateOf(slot).isImporting()));
-        control.onMap(map -> bus.mapChanged());
+        control.addMapListener(member::onMapChanged);
+        control.addMapListener(map -> keyWaits.redirectAll());
+        control.addMapListener(map -> channels.endSubscriptionsOfLostSlots(
+                slot -> map.belongsToOwnShard(slot) || map.stateOf(slot).isImporting()));
+        control.addMapListener(map -> bus.onMapChanged());
     }
 
     /// The services that other nodes call only in cluster mode.
@@ -194,7 +194,7 @@ final class ClusterParts implements AutoCloseable {
     /// @return null if the node is empty now, otherwise an error message
     @Nullable
     String deleteOldCopies(String otherKeys) {
-        return returningSlots.deleteAllHere(otherKeys);
+        return returningSlots.deleteAllLocalCopies(otherKeys);
     }
 
     /// The commands that exist only in cluster mode.
@@ -216,7 +216,7 @@ final class ClusterParts implements AutoCloseable {
         return new UserChanges.Cluster() {
             @Override
             public boolean isMember() {
-                return control.isMember();
+                return control.isInCluster();
             }
 
             @Override

@@ -139,7 +139,7 @@ final class GracefulShutdown implements Shutdown {
             return false;
         }
         if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesAutomatically())) {
-            replicaCatchUp.pause().join(); // a write after the snapshot would be lost
+            replicaCatchUp.pauseWrites().join(); // a write after the snapshot would be lost
             if (hasGivenUp) {
                 return true; // the node is closing, and has stopped a script half-way
             }
@@ -149,7 +149,7 @@ final class GracefulShutdown implements Shutdown {
             isSaving = false;
             if (!isSaved && !force && !hasGivenUp) {
                 LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
-                replicaCatchUp.resume();
+                replicaCatchUp.resumeWrites();
                 return false;
             }
         }
@@ -238,7 +238,7 @@ final class GracefulShutdown implements Shutdown {
                     node.drain();
                     yield true;
                 }
-                case NOT_DONE -> now || replicaCatchUp.await();
+                case NOT_DONE -> now || replicaCatchUp.awaitReplicas();
                 case ABORTED -> false;
             };
         } catch (InterruptedException e) {

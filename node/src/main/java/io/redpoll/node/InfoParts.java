@@ -52,7 +52,7 @@ final class InfoParts {
         hello = new NodeHelloInfo(
                 ServerConfig.dialect(config),
                 core.state(),
-                member::isShownAsMaster,
+                member::isReportedAsMaster,
                 () -> ClusterConfig.availabilityZone(config));
         memory = new MemoryFacts(core.keyspace(), clients.sessions, core.journal());
         stats = new StatsSection(
@@ -93,8 +93,8 @@ final class InfoParts {
                 new LatencyStatsSection(core.commands(), core.counters(), () -> MonitoringConfig.of(config)),
                 new ClusterSection(
                         core.state(),
-                        () -> cluster == null ? 0 : cluster.bus().links(),
-                        () -> cluster == null ? 0 : cluster.bus().dropped()),
+                        () -> cluster == null ? 0 : cluster.bus().connectedNodeCount(),
+                        () -> cluster == null ? 0 : cluster.bus().droppedMessages()),
                 new KeyspaceSection(core.keyspace())));
     }
 }

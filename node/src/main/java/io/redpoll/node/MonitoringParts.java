@@ -73,7 +73,7 @@ final class MonitoringParts implements AutoCloseable {
     private Stream<String> infoLines() {
         var all = info.everything();
         return state.isClusterEnabled()
-                ? Stream.concat(all, ClusterText.info(state).lines())
+                ? Stream.concat(all, ClusterText.formatInfo(state).lines())
                 : all;
     }
 

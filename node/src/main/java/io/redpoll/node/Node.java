@@ -156,7 +156,7 @@ public final class Node implements AutoCloseable {
                 clients.limits,
                 eventLoops(serverConfig),
                 clients.sessions,
-                member.gate(),
+                member.replyGate(),
                 peers.tls,
                 dispatch.dispatchers::create,
                 loops);
@@ -166,8 +166,8 @@ public final class Node implements AutoCloseable {
     private static ServingState newServingState(Config config, String nodeId) {
         var state = new ServingState(ClusterConfig.of(config).isEnabled(), nodeId);
         state.restrict(ServingState.LOADING | ServingState.REPLICA);
-        state.preferredEndpoint(
-                config.subscribe(ClusterConfig::of, next -> state.preferredEndpoint(next.preferredEndpoint()))
+        state.setPreferredEndpoint(
+                config.subscribe(ClusterConfig::of, next -> state.setPreferredEndpoint(next.preferredEndpoint()))
                         .preferredEndpoint());
         return state;
     }
@@ -197,7 +197,7 @@ public final class Node implements AutoCloseable {
         } catch (ConfigException e) {
             throw new IOException(e.reason(), e);
         }
-        member.prepare();
+        member.prepareInitialRole();
         server.listen(serverConfig);
         config.addRewriteCheck(next -> server.checkNextStart(ServerConfig.of(next), serverConfig));
         config.addRewriteCheck(next -> TlsDirectives.checkNextStart(next, peers.tls));
@@ -224,7 +224,7 @@ public final class Node implements AutoCloseable {
         if (cluster != null) {
             cluster.meetService().start();
         }
-        state.lift(ServingState.LOADING); // last, because clients may write from here on
+        state.liftRestrictions(ServingState.LOADING); // last, because clients may write from here on
         if (serverConfig.port() != 0) {
             LOG.log(Level.INFO, "Ready to accept connections tcp");
         }
@@ -237,7 +237,7 @@ public final class Node implements AutoCloseable {
     }
 
     private List<BindableService> peerServices() {
-        var services = new ArrayList<BindableService>(member.services(
+        var services = new ArrayList<BindableService>(member.createGrpcServices(
                 this::applyMap,
                 cluster == null ? null : cluster.slotOwnership(),
                 cluster == null ? null : cluster.control()));
@@ -268,7 +268,7 @@ public final class Node implements AutoCloseable {
 
     private void applyMap(ClusterMap map) {
         if (cluster != null) {
-            cluster.control().applyNow(map);
+            cluster.control().applyMapAndWait(map);
         }
     }
 

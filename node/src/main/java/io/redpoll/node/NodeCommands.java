@@ -75,8 +75,8 @@ final class NodeCommands {
         families.addAll(List.of(
                 new ClusterScanCommands(
                         state::isClusterEnabled,
-                        slot -> state.slots().isServed(slot),
-                        slot -> state.slots().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY),
+                        slot -> state.slotMap().isServed(slot),
+                        slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY),
                 new TransactionCommands(),
                 new PubSubCommands(clients.channels, cluster == null ? replication.broadcast : cluster.bus()),
                 new TrackingCommands(observers.tracking, clients.sessions),
@@ -111,8 +111,8 @@ final class NodeCommands {
                         maintenance.expirer,
                         persistence.reload()),
                 new ConfigCommands(config, core.counters()::reset),
-                new MigrateCommands(replication.migrator, state::masterPeriod)));
-        families.addAll(replication.member.commands(
+                new MigrateCommands(replication.migrator, state::masterGeneration)));
+        families.addAll(replication.member.createCommands(
                 master -> ReplicationConfig.recordMaster(config, () -> master),
                 cluster == null ? null : cluster.control(),
                 cluster == null ? otherKeys -> null : cluster::deleteOldCopies));

@@ -43,7 +43,7 @@ final class NodeHealth {
             obstacles.add("the process is shutting down");
         }
         if (state.isClusterEnabled()) {
-            var self = state.slots().node(state.slots().self());
+            var self = state.slotMap().node(state.slotMap().ownNodeId());
             if (self == null) {
                 obstacles.add("the node is in no cluster");
                 return obstacles; // it has no master either
@@ -51,7 +51,7 @@ final class NodeHealth {
                 obstacles.add("the sentinels consider the node down");
             }
         }
-        if (!member.isCurrent()) {
+        if (!member.hasRecentData()) {
             obstacles.add("a replica without its master");
         }
         return obstacles;

@@ -60,13 +60,13 @@ final class NodeMetrics implements MultiCollector {
     }
 
     private void addShard(Scrape scrape) {
-        var own = state.slots().shardOfNode(state.slots().self());
+        var own = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
         boolean isMaster = member.isMaster();
         var labels = new String[] {
             "shard", own == null ? "" : own.getName(), "shard_id", own == null ? member.shardId() : own.getId()
         };
         scrape.add("redpoll_leads", "Whether this node is the master of its shard.", isMaster, labels);
-        int expected = own == null ? member.replicasToWrite() : own.getReplicasCount();
+        int expected = own == null ? member.minReplicasToWrite() : own.getReplicasCount();
         scrape.add(
                 "redpoll_replicas_expected",
                 "Replicas that this master should have: from the cluster map, or else min-replicas-to-write.",

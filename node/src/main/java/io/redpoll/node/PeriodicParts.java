@@ -39,7 +39,7 @@ final class PeriodicParts implements AutoCloseable {
         blocking.add(persistence.space()::measureIfDue);
         blocking.add(member::tick);
         blocking.add(new FullDiskFailover(member, control, peers.sentinels)::tick);
-        blocking.add(replication.migrator::closeIdle);
+        blocking.add(replication.migrator::closeIdleConnections);
         if (cluster != null) {
             blocking.add(cluster.slotMigrations()::tick);
             blocking.add(cluster.staleKeys()::tick);

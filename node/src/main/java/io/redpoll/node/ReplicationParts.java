@@ -70,11 +70,11 @@ final class ReplicationParts {
                 storage.random,
                 core.timer(),
                 peers.sentinels,
-                () -> core.state().slots().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
+                () -> core.state().slotMap().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
         member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.recordMaster(config, master)));
-        config.addAfterRewriteTask(
-                _ -> member.configurationRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
-        member.requireLease(config.subscribe(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::requireLease));
+        config.addAfterRewriteTask(_ -> member.onConfigRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
+        member.setLeaseRequired(
+                config.subscribe(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::setLeaseRequired));
         migrator = new KeyMigrator(
                 core.state(),
                 dispatch.keysInTransit,
@@ -83,11 +83,11 @@ final class ReplicationParts {
                 peers.tls,
                 core.timer());
         config.subscribe(ReplicationConfig::of, next -> member.applyServingLimits());
-        member.configure(config.subscribe(StrictConfig::of, next -> {
+        member.configureStrictMode(config.subscribe(StrictConfig::of, next -> {
             next.checkCombinations();
-            member.configure(next);
+            member.configureStrictMode(next);
         }));
-        broadcast = member.broadcast();
+        broadcast = member.createReplicaBroadcast();
         member.onPublication(message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forward));
     }
 

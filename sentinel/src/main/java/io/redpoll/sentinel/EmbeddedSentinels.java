@@ -30,7 +30,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
     public EmbeddedSentinel start(EmbeddedSentinel.Site site) throws IOException, InterruptedException {
         var self = site.address();
         var members = new ArrayList<>(List.of(self));
-        members.addAll(site.others().get());
+        members.addAll(site.otherSentinels().get());
         var plane = new ControlPlane(
                 site.id(),
                 site.directory(),
@@ -41,8 +41,8 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
                 new InitialGroup(
                         InitialGroup.Origin.NODE,
                         () -> members,
-                        List.copyOf(site.leaving()),
-                        () -> List.copyOf(site.others().get()),
+                        List.copyOf(site.replacedSentinels()),
+                        () -> List.copyOf(site.otherSentinels().get()),
                         List.of(),
                         InitialGroup.AddressSearch.NONE),
                 RaftTiming.DEFAULT,
@@ -54,7 +54,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
 
     private record Running(ControlPlane plane) implements EmbeddedSentinel {
         @Override
-        public void resign() {
+        public void transferLeadership() {
             plane.control().resign();
         }
 

@@ -83,7 +83,7 @@ final class ScaleBenchmark {
     }
 
     private void create() {
-        running.forEach(standIn -> executor.execute(standIn.streams::check));
+        running.forEach(standIn -> executor.execute(standIn.streams::maintainStreams));
         awaitAll(standIn -> standIn.map.getShardsCount() > 0
                 && standIn.map.getShardsList().stream().allMatch(shard -> shard.getEpoch() > 0));
         awaitAll(standIn -> standIn.node.isMaster() || !standIn.node.masterId().isEmpty());
@@ -192,22 +192,22 @@ final class ScaleBenchmark {
         }
 
         @Override
-        public boolean isMember() {
+        public boolean isInCluster() {
             return map.getVersion() > 0;
         }
 
         @Override
-        public List<HostAndPort> sentinels() {
+        public List<HostAndPort> sentinelAddresses() {
             return sentinels;
         }
 
         @Override
-        public List<HostAndPort> fallbacks(int round) {
+        public List<HostAndPort> fallbackAddresses(int round) {
             return List.of();
         }
 
         @Override
-        public void received(ClusterMap next) {
+        public void onMapReceived(ClusterMap next) {
             if (next.getVersion() > map.getVersion()) {
                 map = next;
             }

@@ -85,8 +85,8 @@ final class Connection implements Feed.Transport {
             if (process != null) {
                 server.arrive(process, () -> {
                     if (feed != null) {
-                        feed.acknowledged(ack);
-                        process.gate().release();
+                        feed.onAck(ack);
+                        process.gate().releaseSafeReplies();
                     }
                 });
             }
@@ -104,7 +104,7 @@ final class Connection implements Feed.Transport {
         }
         master = process;
         feed = accepted;
-        if (accepted.resume() < 0) {
+        if (accepted.tryPartialSync() < 0) {
             process.sendSnapshot(accepted);
         }
         wake();
@@ -138,7 +138,7 @@ final class Connection implements Feed.Transport {
     private void receive(MasterMessage message) {
         var receiver = Objects.requireNonNull(dialer.receiver);
         if (dialer.current == this) {
-            receiver.received(message);
+            receiver.onMessage(message);
             if (receiver.linkError().contains("does not continue")) {
                 throw new AssertionError(receiver.linkError());
             }
@@ -160,14 +160,14 @@ final class Connection implements Feed.Transport {
         if (open == null) {
             return;
         }
-        if (open.isOver()) {
+        if (open.hasEnded()) {
             feed = null;
             process.closed(open, this);
             send(open.close());
             return;
         }
-        open.sendDue();
-        if (!open.sleep()) {
+        open.sendRecordsOrHeartbeat();
+        if (!open.trySleepUntilAppend()) {
             wake();
         }
     }
@@ -176,14 +176,14 @@ final class Connection implements Feed.Transport {
     void tick() {
         var open = Objects.requireNonNull(feed);
         if (server.nowNs() - open.progress().heardAtNs() > ONE_WAY_NS_MAX) {
-            open.end("the connection was lost");
-        } else if (open.untilHeartbeatNs() <= 0) {
+            open.disconnect("the connection was lost");
+        } else if (open.timeUntilHeartbeatNs() <= 0) {
             wake();
         }
     }
 
     void end(String reason) {
-        Objects.requireNonNull(feed).end(reason);
+        Objects.requireNonNull(feed).disconnect(reason);
     }
 
     /// Releases the master's journal after its process has ended.

@@ -122,7 +122,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         this.machine = machine;
         var random = machine.world.random();
         identity = NodeIdentity.open(DIRECTORY, machine.disk(), random);
-        self = Master.node(identity.nodeId(), "node", machine.place + 1);
+        self = Master.ofNode(identity.nodeId(), "node", machine.place + 1);
         journal = new Journal(CONFIG);
         try {
             loaded = load(data);
@@ -141,7 +141,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         role = new ShardRole(this, new MasterState(), identity, self, journal, state, agreement, lease, random);
         assignment = new ShardAssignment(role, this);
 
-        quorum.voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
+        quorum.setVoterRule(nodeId -> assignment.isVoter(state.slotMap(), nodeId) && agreement.countsAcksFrom(nodeId));
         journal.file().addDurableListener(position -> onDurable());
     }
 
@@ -166,7 +166,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     void start() throws IOException {
-        caughtUp = EpochTables.isComplete(loaded, identity.shardId());
+        caughtUp = EpochTables.isCompleteShardData(loaded, identity.shardId());
         configure();
         if (machine.map().getVersion() > 0) {
             apply(machine.map());
@@ -183,14 +183,14 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         wasCurrent |= role.isMaster() || isLinked();
         var following = link;
         if (following != null) {
-            following.tick();
+            following.reconnectIfTimedOut();
         }
         List.copyOf(served).forEach(Connection::tick);
         machine.after(this, Cluster.TICK_NS, this::tick);
     }
 
     private boolean isLinked() {
-        return link != null && link.link() == FeedReceiver.Link.CONNECTED;
+        return link != null && link.linkState() == FeedReceiver.Link.CONNECTED;
     }
 
     /// Frees off-heap memory after the process has ended.
@@ -247,7 +247,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     @Override
     public boolean isInFullSync() {
-        return link != null && link.link() == FeedReceiver.Link.SYNC;
+        return link != null && link.linkState() == FeedReceiver.Link.SYNC;
     }
 
     @Override
@@ -274,7 +274,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     @Override
     public void masterPeriodEnded(long masterPeriod, String reason) {
-        gate.steppedDown(masterPeriod, true);
+        gate.onSteppedDown(masterPeriod, true);
         served.forEach(connection -> connection.end(reason));
     }
 
@@ -309,7 +309,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     @Override
     public boolean tryKeepLink(Master master) {
-        return link != null && link.master().isAt(master);
+        return link != null && link.master().hasSameAddress(master);
     }
 
     @Override
@@ -327,7 +327,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     PromiseReply promise(PromiseRequest request) throws IOException {
         var following = link;
         keepsStream = machine.interference().keepsStreamAfterPromise();
-        var reply = role.promise(request);
+        var reply = role.promiseEpoch(request);
         if (keepsStream) {
             link = following;
             keepsStream = false;
@@ -345,18 +345,18 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     AgreeReply agree(AgreeRequest request) {
-        var reply = role.agree(request);
-        gate.release();
+        var reply = role.agreeOnVoters(request);
+        gate.releaseSafeReplies();
         return reply;
     }
 
     void apply(ClusterMap map) {
-        if (map.getVersion() <= state.slots().version()) {
+        if (map.getVersion() <= state.slotMap().version()) {
             return;
         }
         machine.map(map);
         var slots = new SlotMap(map, identity.nodeId());
-        state.slots(slots);
+        state.setSlotMap(slots);
         assignment.apply(slots);
     }
 
@@ -367,14 +367,14 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
                 .setShardId(identity.shardId())
                 .setRole(isMaster ? Role.MASTER : Role.REPLICA)
                 .setPromisedEpoch(identity.promisedEpoch())
-                .setPosition(EpochTables.position(journal))
+                .setPosition(EpochTables.endPosition(journal))
                 .setDurableOffset(journal.file().durable())
                 .setMasterId(link == null ? "" : link.master().id())
                 .setCaughtUp(isCaughtUp())
                 .setLinkUp(isLinked())
-                .setStrictReplicas(isMaster ? agreement.replicas() : 0)
+                .setStrictReplicas(isMaster ? agreement.configuredReplicaCount() : 0)
                 .setStrictWaiting(isMaster && !agreement.isReached())
-                .setVotersVersion(agreement.version())
+                .setVotersVersion(agreement.votersVersion())
                 .setMissedMaster(!wasCurrent && !isMaster && !isLinked())
                 .build();
     }
@@ -383,11 +383,11 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     /// CLUSTER RESET on a replica that is not in the map: it keeps its id, and deletes its data and its promise.
     void reset() throws IOException {
-        if (state.slots().shardOfNode(identity.nodeId()) == null && !role.isMaster()) {
+        if (state.slotMap().shardOfNode(identity.nodeId()) == null && !role.isMaster()) {
             stopFollowing();
             replace("", 0, EpochTable.EMPTY);
             complete(Objects.requireNonNull(base));
-            identity.leave();
+            identity.leaveShard();
             caughtUp = false;
         }
     }
@@ -400,7 +400,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
             noAnswer.accept(true);
             return;
         }
-        long masterPeriod = state.masterPeriod();
+        long masterPeriod = state.masterGeneration();
         var reply = execute(command);
         Runnable hold = () -> hold(masterPeriod, () -> answer.accept(reply), () -> noAnswer.accept(false));
         if (machine.world.happens(DELAYED)) {
@@ -421,7 +421,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     /// Sends a reply as soon as the gate allows it.
     private void hold(long masterPeriod, Runnable send, Runnable onLoss) {
-        var condition = gate.conditionOfData(masterPeriod);
+        var condition = gate.conditionForDataReply(masterPeriod);
         if (condition == null) {
             send.run();
         } else {
@@ -475,7 +475,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     /// Accepts a replica's stream; null if this node is not the master.
     @Nullable
     Feed feed(Hello hello, Connection connection) {
-        role.heard(hello);
+        role.stepDownIfSuperseded(hello);
         var upstream = upstream();
         if (upstream == null) {
             return null;
@@ -488,12 +488,12 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     void sendSnapshot(Feed feed) {
-        feed.markSnapshot();
+        feed.markSnapshotPosition();
         var ignored = feed.beginSnapshot();
         var bytes = data.snapshot().getBytes(StandardCharsets.ISO_8859_1);
         Memory.copy(bytes, 0, BUFFER.get(), bytes.length);
         for (int at = 0; at < bytes.length; ) {
-            at += feed.sendSnapshot(BUFFER.get() + at, bytes.length - at);
+            at += feed.sendSnapshotChunk(BUFFER.get() + at, bytes.length - at);
         }
         feed.endSnapshot();
     }

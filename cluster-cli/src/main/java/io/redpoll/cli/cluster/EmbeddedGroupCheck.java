@@ -21,10 +21,10 @@ public final class EmbeddedGroupCheck {
             return List.of("only %d of %d sentinels in the nodes %s joined"
                     .formatted(
                             map.getSentinelsCount(),
-                            EmbeddedSentinel.FAULT_TOLERANT_COUNT,
+                            EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE,
                             map.getSentinelsCount() == 1 ? "has" : "have"));
         }
-        if (map.getNodesCount() < EmbeddedSentinel.FAULT_TOLERANT_COUNT
+        if (map.getNodesCount() < EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE
                 || map.getSentinelsList().stream().noneMatch(SentinelEntry::getInNode)) {
             return List.of();
         }
@@ -35,7 +35,7 @@ public final class EmbeddedGroupCheck {
         Parallel.ask(answering, node -> {
             int known = Sentinels.mapOfNode(channels.address(node), channels, seconds)
                     .getSentinelsCount();
-            if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_COUNT)) {
+            if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE)) {
                 problems.add("node %s knows only %d of %d sentinels"
                         .formatted(HostAndPort.of(node).displayText(), known, map.getSentinelsCount()));
             }

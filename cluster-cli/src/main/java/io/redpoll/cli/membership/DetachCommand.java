@@ -79,7 +79,7 @@ public final class DetachCommand implements Callable<Integer> {
         return Stream.concat(
                         up.stream().filter(node -> running.contains(node.getId())),
                         up.stream().filter(node -> !running.contains(node.getId())))
-                .limit(EmbeddedSentinel.wanted(map.getNodesCount()))
+                .limit(EmbeddedSentinel.sentinelCountFor(map.getNodesCount()))
                 .toList();
     }
 

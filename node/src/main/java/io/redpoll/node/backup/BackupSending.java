@@ -29,30 +29,30 @@ import org.jspecify.annotations.Nullable;
 final class BackupSending implements StreamObserver<BackupRequest> {
     private static final Logger LOG = Logger.getLogger(BackupSending.class.getName());
     private static final int PART_BYTES = 256 << 10;
-    private static final int REQUEST_SECONDS_MAX = 30;
-    private static final String NOT_MASTER = "the node is not the master of its shard";
-    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final int REQUEST_TIMEOUT_SECONDS = 30;
+    private static final String NOT_MASTER_MESSAGE = "the node is not the master of its shard";
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// How often the tool gets an empty part as a heartbeat while the file is written. The tool times out after five
     /// minutes without a message.
-    private static final long HEARTBEAT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long HEARTBEAT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// How long the file keeps its disk space if the tool reads nothing.
-    private static final long UNREAD_NS_MAX = TimeUnit.MINUTES.toNanos(5);
+    private static final long SEND_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(5);
 
     private final ShardMember member;
     private final MonotonicClock clock;
     private final ServerCallStreamObserver<BackupReply> replies;
     private final Thread thread;
     private final CountDownLatch snapshotRequested = new CountDownLatch(1);
-    private final CompletableFuture<@Nullable Void> finished = new CompletableFuture<>();
-    private volatile boolean ended;
+    private final CompletableFuture<@Nullable Void> threadFinished = new CompletableFuture<>();
+    private volatile boolean isAborted;
 
     // Used only by the sending thread.
     private boolean hasSnapshot;
-    private long waitedMs;
-    private long sentAtNs;
-    private String failure = "the data could not be written: the log says why";
+    private long requestWaitedMs;
+    private long lastSentAtNs;
+    private String failureReason = "the data could not be written: the log says why";
 
     BackupSending(ShardMember member, ServerCallStreamObserver<BackupReply> replies, MonotonicClock clock) {
         this.member = member;
@@ -63,7 +63,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     @Override
     public void onNext(BackupRequest message) {
-        if (message.hasPrepare() && !ended && thread.getState() == Thread.State.NEW) {
+        if (message.hasPrepare() && !isAborted && thread.getState() == Thread.State.NEW) {
             thread.start();
         } else if (message.hasCut()) {
             snapshotRequested.countDown();
@@ -76,15 +76,15 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                     .saver()
                     .write(
                             new Saver.Contents(true, true, RdbVersion.AUTO),
-                            this::awaitRequest,
+                            this::awaitSnapshotRequest,
                             this::onSnapshotStart,
                             this::isCancelled);
             if (file == null) {
-                replies.onError(Status.ABORTED.withDescription(failure).asRuntimeException());
+                replies.onError(Status.ABORTED.withDescription(failureReason).asRuntimeException());
                 return;
             }
             try (file) {
-                send(file);
+                sendFile(file);
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "The temporary file of a backup cannot be written or read", e);
@@ -97,34 +97,34 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                     .withDescription("an internal error of the node")
                     .asRuntimeException());
         } finally {
-            finished.complete(null);
+            threadFinished.complete(null);
         }
     }
 
-    /// Runs a task as soon as the thread is not running. Called after [#end()].
-    void afterThread(Runnable task) {
+    /// Runs a task as soon as the thread is not running. Called after [#abort()].
+    void runAfterThreadEnds(Runnable task) {
         if (thread.isAlive()) {
-            var _ = finished.thenRun(task);
+            var _ = threadFinished.thenRun(task);
         } else {
             task.run();
         }
     }
 
     /// Tells the tool once that the node is ready, and waits for its request.
-    private boolean awaitRequest(long milliseconds) throws InterruptedException {
-        if (waitedMs == 0) {
+    private boolean awaitSnapshotRequest(long timeoutMs) throws InterruptedException {
+        if (requestWaitedMs == 0) {
             replies.onNext(BackupReply.newBuilder()
                     .setReady(CutReady.getDefaultInstance())
                     .build());
         }
-        if (snapshotRequested.await(milliseconds, TimeUnit.MILLISECONDS)) {
+        if (snapshotRequested.await(timeoutMs, TimeUnit.MILLISECONDS)) {
             return true;
         }
-        waitedMs += milliseconds;
+        requestWaitedMs += timeoutMs;
         if (!member.isMaster()) {
-            fail(NOT_MASTER); // a rollback or a full resynchronization may wait for this snapshot
-        } else if (waitedMs >= TimeUnit.SECONDS.toMillis(REQUEST_SECONDS_MAX)) {
-            fail("cluster-cli did not request the snapshot within " + REQUEST_SECONDS_MAX + " s");
+            fail(NOT_MASTER_MESSAGE); // a rollback or a full resynchronization may wait for this snapshot
+        } else if (requestWaitedMs >= TimeUnit.SECONDS.toMillis(REQUEST_TIMEOUT_SECONDS)) {
+            fail("cluster-cli did not request the snapshot within " + REQUEST_TIMEOUT_SECONDS + " s");
         }
         return false;
     }
@@ -138,7 +138,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
         }
         hasSnapshot = true;
         if (!member.isMaster()) {
-            fail(NOT_MASTER);
+            fail(NOT_MASTER_MESSAGE);
             return;
         }
         replies.onNext(BackupReply.newBuilder()
@@ -147,40 +147,40 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                         .setNodeId(member.nodeId())
                         .setPosition(member.data().position())
                         .setTimeMs(member.data().clock().nowMs())
-                        .setKeys(member.data().keys()))
+                        .setKeys(member.data().keyCount()))
                 .build());
-        sentAtNs = clock.nowNs();
+        lastSentAtNs = clock.nowNs();
     }
 
     /// Whether the backup was cancelled. Called repeatedly while the file is written, so it also sends the heartbeats.
     private boolean isCancelled() {
-        if (hasSnapshot && !ended && clock.nowNs() - sentAtNs >= HEARTBEAT_NS) {
-            sentAtNs = clock.nowNs();
+        if (hasSnapshot && !isAborted && clock.nowNs() - lastSentAtNs >= HEARTBEAT_INTERVAL_NS) {
+            lastSentAtNs = clock.nowNs();
             replies.onNext(BackupReply.newBuilder()
                     .setPart(FilePart.getDefaultInstance())
                     .build());
         }
-        return ended;
+        return isAborted;
     }
 
     private void fail(String reason) {
-        failure = reason;
-        ended = true;
+        failureReason = reason;
+        isAborted = true;
     }
 
-    private void send(FileChannel file) throws IOException {
+    private void sendFile(FileChannel file) throws IOException {
         long size = file.size();
         var buffer = ByteBuffer.allocate(PART_BYTES);
-        sentAtNs = clock.nowNs();
-        for (long at = 0; at < size && !ended; ) {
+        lastSentAtNs = clock.nowNs();
+        for (long at = 0; at < size && !isAborted; ) {
             if (!replies.isReady()) {
-                if (clock.nowNs() - sentAtNs > UNREAD_NS_MAX) {
+                if (clock.nowNs() - lastSentAtNs > SEND_TIMEOUT_NS) {
                     replies.onError(Status.ABORTED
                             .withDescription("cluster-cli does not read the file")
                             .asRuntimeException());
                     return;
                 }
-                clock.parkNs(this, POLL_NS);
+                clock.parkNs(this, POLL_INTERVAL_NS);
                 continue;
             }
             int length = file.read(buffer.clear(), at);
@@ -188,32 +188,32 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                 throw new IOException("the file has become shorter");
             }
             at += length;
-            sentAtNs = clock.nowNs();
+            lastSentAtNs = clock.nowNs();
             replies.onNext(BackupReply.newBuilder()
                     .setPart(FilePart.newBuilder()
                             .setBytes(ByteString.copyFrom(buffer.flip()))
                             .setLast(at == size))
                     .build());
         }
-        if (!ended) {
+        if (!isAborted) {
             replies.onCompleted();
         }
     }
 
-    void ready() {
+    void onStreamReady() {
         LockSupport.unpark(thread);
     }
 
     /// The tool has disconnected.
-    void end() {
-        ended = true;
+    void abort() {
+        isAborted = true;
         snapshotRequested.countDown();
         LockSupport.unpark(thread);
     }
 
     @Override
     public void onError(Throwable broken) {
-        end();
+        abort();
     }
 
     @Override

@@ -12,10 +12,10 @@ import java.util.concurrent.Semaphore;
 /// Sends a snapshot of the shard's data to a tool that makes a backup.
 public final class BackupService extends BackupGrpc.BackupImplBase {
     /// Each backup has a thread, a temporary file and buffers.
-    private static final int BACKUPS_MAX = 4;
+    private static final int CONCURRENT_BACKUPS_MAX = 4;
 
     private final ShardMember member;
-    private final Semaphore permits = new Semaphore(BACKUPS_MAX);
+    private final Semaphore backupPermits = new Semaphore(CONCURRENT_BACKUPS_MAX);
 
     public BackupService(ShardMember member) {
         this.member = member;
@@ -24,22 +24,22 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     @Override
     public StreamObserver<BackupRequest> snapshot(StreamObserver<BackupReply> observer) {
         var replies = (ServerCallStreamObserver<BackupReply>) observer;
-        var sender = new BackupSending(member, replies, member.data().time());
-        if (!permits.tryAcquire()) {
-            sender.end();
+        var sender = new BackupSending(member, replies, member.data().monotonicClock());
+        if (!backupPermits.tryAcquire()) {
+            sender.abort();
             replies.onError(Status.RESOURCE_EXHAUSTED
                     .withDescription("too many backups at the same time")
                     .asRuntimeException());
             return sender;
         }
         Runnable end = () -> {
-            sender.end();
-            sender.afterThread(permits::release);
+            sender.abort();
+            sender.runAfterThreadEnds(backupPermits::release);
         };
         // With a handler, sending to a client that has disconnected is not an error.
         replies.setOnCancelHandler(end);
         replies.setOnCloseHandler(end);
-        replies.setOnReadyHandler(sender::ready);
+        replies.setOnReadyHandler(sender::onStreamReady);
         return sender;
     }
 }

@@ -21,10 +21,10 @@ import org.jspecify.annotations.Nullable;
 /// Publishers, on any thread, put a message into the queue of each connection and continue; one thread, the bus's
 /// own, sends. If a node is too slow, messages to it are dropped and counted, so that publishers never wait.
 public final class Bus implements Broadcast, AutoCloseable {
-    private final Supplier<SlotMap> maps;
+    private final Supplier<SlotMap> currentMap;
     private final PeerChannels peers;
-    private final LongAdder dropped = new LongAdder();
-    private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(
+    private final LongAdder droppedMessages = new LongAdder();
+    private final ScheduledExecutorService senderThread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("bus").daemon().factory());
 
     @GuardedBy("this")
@@ -35,43 +35,44 @@ public final class Bus implements Broadcast, AutoCloseable {
     private record Receiver(String id, String host, int peerPort) {}
 
     /// The connections to the nodes of one map.
-    private record Routes(@Nullable SlotMap map, List<BusConnection> everywhere, List<BusConnection> inShard) {}
+    private record Routes(@Nullable SlotMap map, List<BusConnection> toAllNodes, List<BusConnection> toOwnShard) {}
 
-    /// @param maps returns the newest map
-    public Bus(Supplier<SlotMap> maps, PeerChannels peers) {
-        this.maps = maps;
+    /// @param currentMap returns the newest map
+    public Bus(Supplier<SlotMap> currentMap, PeerChannels peers) {
+        this.currentMap = currentMap;
         this.peers = peers;
     }
 
     /// Closes the connections to nodes that were removed or have another address.
-    public void mapChanged() {
+    public void onMapChanged() {
         if (routes.map() != null) {
-            update();
+            updateRoutes();
         }
     }
 
-    /// Does not wait for [#mapChanged()], so that a message reaches each node that a client could see in the map.
-    private Routes routes() {
+    /// Does not wait for [#onMapChanged()], so that a message reaches each node that a client could see in the
+    /// map.
+    private Routes currentRoutes() {
         var known = routes;
-        return maps.get().equals(known.map()) ? known : update();
+        return currentMap.get().equals(known.map()) ? known : updateRoutes();
     }
 
-    private synchronized Routes update() {
-        var map = maps.get();
-        if (map.equals(routes.map()) || thread.isShutdown()) {
+    private synchronized Routes updateRoutes() {
+        var map = currentMap.get();
+        if (map.equals(routes.map()) || senderThread.isShutdown()) {
             return routes;
         }
-        var own = map.shardOfNode(map.self());
+        var own = map.shardOfNode(map.ownNodeId());
         var kept = new HashMap<Receiver, BusConnection>();
         var shard = new ArrayList<BusConnection>();
         for (var node : map.nodes()) {
-            if (node.getId().equals(map.self())) {
+            if (node.getId().equals(map.ownNodeId())) {
                 continue;
             }
             var receiver = new Receiver(node.getId(), node.getHost(), node.getPeerPort());
             var connection = connections.remove(receiver);
             if (connection == null) {
-                connection = new BusConnection(node, peers, thread, dropped);
+                connection = new BusConnection(node, peers, senderThread, droppedMessages);
             }
             kept.put(receiver, connection);
             if (own != null && own.equals(map.shardOfNode(node.getId()))) {
@@ -85,39 +86,39 @@ public final class Bus implements Broadcast, AutoCloseable {
     }
 
     @Override
-    public void published(Slice channel, Slice message) {
-        send(routes().everywhere(), channel, message, false);
+    public void sendToCluster(Slice channel, Slice message) {
+        send(currentRoutes().toAllNodes(), channel, message, false);
     }
 
     @Override
-    public void publishedInShard(Slice channel, Slice message) {
-        send(routes().inShard(), channel, message, true);
+    public void sendToShard(Slice channel, Slice message) {
+        send(currentRoutes().toOwnShard(), channel, message, true);
     }
 
-    private static void send(List<BusConnection> connections, Slice channel, Slice message, boolean sharded) {
+    private static void send(List<BusConnection> connections, Slice channel, Slice message, boolean isSharded) {
         if (connections.isEmpty()) {
             return;
         }
-        var publication = Publications.of(channel, message, sharded);
+        var publication = Publications.of(channel, message, isSharded);
         for (var connection : connections) {
             connection.offer(publication);
         }
     }
 
     /// Messages that were dropped, counted once for each node that did not get them.
-    public long dropped() {
-        return dropped.sum();
+    public long droppedMessages() {
+        return droppedMessages.sum();
     }
 
     /// Nodes to which a connection is open at the moment.
-    public long links() {
-        return routes.everywhere().stream().filter(BusConnection::isConnected).count();
+    public long connectedNodeCount() {
+        return routes.toAllNodes().stream().filter(BusConnection::isConnected).count();
     }
 
     @Override
     public synchronized void close() {
         routes = new Routes(null, List.of(), List.of());
         connections.values().forEach(BusConnection::close);
-        thread.shutdown();
+        senderThread.shutdown();
     }
 }

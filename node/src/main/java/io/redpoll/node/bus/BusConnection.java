@@ -29,12 +29,12 @@ import org.jspecify.annotations.Nullable;
 /// more messages come. Its fields belong to the bus's thread.
 final class BusConnection {
     private static final Logger LOG = Logger.getLogger(BusConnection.class.getName());
-    private static final long RETRY_MS = 500;
+    private static final long RECONNECT_DELAY_MS = 500;
 
     /// A node may be connected to all others, so a shorter interval would keep idle nodes busy with keep-alives.
     private static final long KEEP_ALIVE_SECONDS = 30;
 
-    private static final long KEEP_ALIVE_ANSWER_SECONDS = 5;
+    private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
 
     /// The heap of a channel with its stream. TLS needs the larger part.
     private static final int HEAP_BYTES = 16 << 10;
@@ -42,12 +42,12 @@ final class BusConnection {
     private static final int HEAP_BYTES_WITH_TLS = 40 << 10;
 
     /// gRPC queues each message for the channel's event loop, in 230 bytes of heap. They are charged in groups.
-    private static final int GROUP_MESSAGES = 16;
+    private static final int MESSAGES_PER_BATCH = 16;
 
-    private static final int GROUP_BYTES = GROUP_MESSAGES * 256;
+    private static final int BATCH_HEAP_BYTES = MESSAGES_PER_BATCH * 256;
 
     /// The groups of all connections that wait for their loops. Each connection has paid for one further group.
-    private static final HeapAccount QUEUED_GROUPS =
+    private static final HeapAccount QUEUED_BATCHES_HEAP =
             HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
     private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
@@ -56,60 +56,61 @@ final class BusConnection {
     private final int port;
     private final int peerPort;
     private final PeerChannels peers;
-    private final ScheduledExecutorService thread;
-    private final LongAdder dropped;
+    private final ScheduledExecutorService senderThread;
+    private final LongAdder droppedMessages;
     private final Outbox outbox;
-    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private final AtomicBoolean isSendScheduled = new AtomicBoolean();
     private final AtomicBoolean hasWarned = new AtomicBoolean();
     /// Whether the last attempt to connect failed. Messages wait until the first attempt has ended.
     private volatile boolean isUnreachable;
 
     /// Whether a message was dropped since the last attempt began, because the node cannot be reached.
-    private volatile boolean isWanted;
+    private volatile boolean isReconnectNeeded;
 
     private volatile boolean isConnected;
 
     /// Set at once, so that tasks which are queued already open no channel.
-    private volatile boolean closed;
+    private volatile boolean isClosed;
 
     private @Nullable ManagedChannel channel;
     private @Nullable Stream stream;
-    private int messagesInGroup;
-    private boolean awaitsLoop;
+    private int messagesInBatch;
+    private boolean isWaitingForEventLoop;
 
-    BusConnection(NodeEntry node, PeerChannels peers, ScheduledExecutorService thread, LongAdder dropped) {
+    BusConnection(
+            NodeEntry node, PeerChannels peers, ScheduledExecutorService senderThread, LongAdder droppedMessages) {
         this.host = node.getHost(); // the whole entry may be large
         this.port = node.getPort();
         this.peerPort = node.getPeerPort();
         this.peers = peers;
-        this.thread = thread;
-        this.dropped = dropped;
-        this.outbox = new Outbox(dropped);
+        this.senderThread = senderThread;
+        this.droppedMessages = droppedMessages;
+        this.outbox = new Outbox(droppedMessages);
     }
 
     /// Safe for any thread. Never blocks.
     void offer(Publication publication) {
         if (isUnreachable) {
-            isWanted = true;
-            dropped.increment();
-            warn("it cannot be reached");
+            isReconnectNeeded = true;
+            droppedMessages.increment();
+            warnOnce("it cannot be reached");
         } else if (!outbox.offer(publication)) {
-            warn("it reads them too slowly");
-        } else if (scheduled.compareAndSet(false, true)) {
-            runOnThread(this::send);
+            warnOnce("it reads them too slowly");
+        } else if (isSendScheduled.compareAndSet(false, true)) {
+            runOnSenderThread(this::sendQueuedMessages);
         }
     }
 
-    private void runOnThread(Runnable task) {
+    private void runOnSenderThread(Runnable task) {
         try {
-            thread.execute(task);
+            senderThread.execute(task);
         } catch (RejectedExecutionException ending) {
             // The node is shutting down.
         }
     }
 
     /// Logs a failure once, until the connection works again.
-    private void warn(String reason) {
+    private void warnOnce(String reason) {
         if (!hasWarned.get() && hasWarned.compareAndSet(false, true)) {
             LOG.log(Level.WARNING, "Pub/sub messages do not reach {0}:{1}: {2}", new Object[] {
                 host, Integer.toString(port), reason
@@ -118,10 +119,10 @@ final class BusConnection {
     }
 
     /// Connects again if messages keep coming. Otherwise the next message does that, and waits for the connection.
-    private void retry() {
+    private void reconnectIfNeeded() {
         outbox.clear(); // a publisher may have added a message just when the stream broke
-        if (isWanted) {
-            isWanted = false;
+        if (isReconnectNeeded) {
+            isReconnectNeeded = false;
             connect();
         } else {
             isUnreachable = false;
@@ -129,12 +130,12 @@ final class BusConnection {
     }
 
     private void connect() {
-        if (closed) {
+        if (isClosed) {
             return;
         }
-        if (!heap.tryCharge(GROUP_BYTES + (peers.usesTls() ? HEAP_BYTES_WITH_TLS : HEAP_BYTES))) {
-            warn("the heap has no room for the connection");
-            retryLater();
+        if (!heap.tryCharge(BATCH_HEAP_BYTES + (peers.usesTls() ? HEAP_BYTES_WITH_TLS : HEAP_BYTES))) {
+            warnOnce("the heap has no room for the connection");
+            disconnectAndRetryLater();
             return;
         }
         var opened = peers.builderFor(host, peerPort)
@@ -143,7 +144,7 @@ final class BusConnection {
                 .disableRetry() // gRPC would keep the messages until the stream's only reply
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .keepAliveTimeout(KEEP_ALIVE_ANSWER_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .build();
         channel = opened;
         var begun = new Stream();
@@ -151,23 +152,23 @@ final class BusConnection {
         BusGrpc.newStub(opened).deliver(begun);
     }
 
-    private void send() {
-        scheduled.set(false);
+    private void sendQueuedMessages() {
+        isSendScheduled.set(false);
         if (stream == null && !isUnreachable && !outbox.isEmpty()) {
             connect();
         }
         var call = stream == null ? null : stream.call;
-        if (call == null || awaitsLoop || !call.isReady()) {
+        if (call == null || isWaitingForEventLoop || !call.isReady()) {
             return;
         }
         isUnreachable = false;
         isConnected = true;
         for (var next = outbox.poll(); next != null; next = outbox.poll()) {
             call.onNext(next);
-            if (++messagesInGroup == GROUP_MESSAGES) {
-                endGroup();
+            if (++messagesInBatch == MESSAGES_PER_BATCH) {
+                endBatch();
             }
-            if (awaitsLoop || !call.isReady()) {
+            if (isWaitingForEventLoop || !call.isReady()) {
                 return;
             }
         }
@@ -177,37 +178,37 @@ final class BusConnection {
     }
 
     /// The loop runs its tasks in order, so gRPC has taken the group when the next task runs.
-    private void endGroup() {
-        messagesInGroup = 0;
-        if (QUEUED_GROUPS.tryCharge(GROUP_BYTES)) {
-            loop.execute(() -> QUEUED_GROUPS.release(GROUP_BYTES));
+    private void endBatch() {
+        messagesInBatch = 0;
+        if (QUEUED_BATCHES_HEAP.tryCharge(BATCH_HEAP_BYTES)) {
+            loop.execute(() -> QUEUED_BATCHES_HEAP.release(BATCH_HEAP_BYTES));
         } else {
-            awaitsLoop = true;
-            loop.execute(() -> runOnThread(this::loopCaughtUp));
+            isWaitingForEventLoop = true;
+            loop.execute(() -> runOnSenderThread(this::onEventLoopCaughtUp));
         }
     }
 
-    private void loopCaughtUp() {
-        awaitsLoop = false;
-        send();
+    private void onEventLoopCaughtUp() {
+        isWaitingForEventLoop = false;
+        sendQueuedMessages();
     }
 
-    private void onFailure(Stream broken) {
-        if (stream == broken) {
-            retryLater();
+    private void onFailure(Stream failedStream) {
+        if (stream == failedStream) {
+            disconnectAndRetryLater();
         }
     }
 
-    private void retryLater() {
+    private void disconnectAndRetryLater() {
         isUnreachable = true;
         isConnected = false;
         disconnect();
         if (!outbox.isEmpty()) {
-            warn("it cannot be reached");
+            warnOnce("it cannot be reached");
         }
         outbox.clear();
-        if (!closed) {
-            thread.schedule(this::retry, RETRY_MS, TimeUnit.MILLISECONDS);
+        if (!isClosed) {
+            senderThread.schedule(this::reconnectIfNeeded, RECONNECT_DELAY_MS, TimeUnit.MILLISECONDS);
         }
     }
 
@@ -221,8 +222,8 @@ final class BusConnection {
     }
 
     void close() {
-        closed = true;
-        runOnThread(() -> {
+        isClosed = true;
+        runOnSenderThread(() -> {
             disconnect();
             outbox.close();
         });
@@ -240,7 +241,7 @@ final class BusConnection {
         @Override
         public void beforeStart(ClientCallStreamObserver<Publication> beginning) {
             call = beginning;
-            beginning.setOnReadyHandler(() -> runOnThread(BusConnection.this::send));
+            beginning.setOnReadyHandler(() -> runOnSenderThread(BusConnection.this::sendQueuedMessages));
         }
 
         @Override
@@ -248,12 +249,12 @@ final class BusConnection {
 
         @Override
         public void onError(Throwable broken) {
-            runOnThread(() -> onFailure(this));
+            runOnSenderThread(() -> onFailure(this));
         }
 
         @Override
         public void onCompleted() {
-            runOnThread(() -> onFailure(this));
+            runOnSenderThread(() -> onFailure(this));
         }
     }
 }

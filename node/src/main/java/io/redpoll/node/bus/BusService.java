@@ -12,19 +12,19 @@ import java.util.function.Consumer;
 
 /// Receives messages that other nodes publish, for the subscribers on this node.
 public final class BusService extends BusGrpc.BusImplBase {
-    private static final HeapAccount COPIES = HeapBudget.COMMANDS.openAccount();
+    private static final HeapAccount MESSAGE_COPIES_HEAP = HeapBudget.COMMANDS.openAccount();
 
     /// Smaller copies are not charged, so that they are never dropped.
     private static final int CHARGED_BYTES_MIN = 16 << 10;
 
     /// Each call has its own thread, and a delivery keeps an uncharged list of the patterns that match.
-    static final int DELIVERIES_MAX = 4;
+    static final int CONCURRENT_DELIVERIES_MAX = 4;
 
-    private final Semaphore deliveries = new Semaphore(DELIVERIES_MAX, true);
+    private final Semaphore deliveryPermits = new Semaphore(CONCURRENT_DELIVERIES_MAX, true);
     private final Consumer<Publication> subscribers;
 
     public BusService(Channels channels) {
-        this(publication -> ifCopyFits(publication, () -> publishCopy(channels, publication)));
+        this(publication -> runIfCopyFits(publication, () -> publishCopy(channels, publication)));
     }
 
     BusService(Consumer<Publication> subscribers) {
@@ -33,26 +33,28 @@ public final class BusService extends BusGrpc.BusImplBase {
 
     /// Delivers a message from this node's master to all subscribers here, without delaying the replication for long.
     ///
-    /// @param replicas gets a copy. The original may keep its whole encoded message, which can be much larger
-    public static void deliverFromMaster(Channels channels, Publication publication, Consumer<Publication> replicas) {
-        ifCopyFits(publication, () -> {
+    /// @param forwardToReplicas gets a copy. The original may keep its whole encoded message, which can be much
+    ///     larger
+    public static void deliverFromMaster(
+            Channels channels, Publication publication, Consumer<Publication> forwardToReplicas) {
+        runIfCopyFits(publication, () -> {
             var channel = publication.getChannel().toByteArray();
             var payload = publication.getPayload().toByteArray();
             channels.publishFromMaster(channel, payload, publication.getSharded());
-            replicas.accept(Publications.wrap(channel, payload, publication.getSharded()));
+            forwardToReplicas.accept(Publications.wrap(channel, payload, publication.getSharded()));
         });
     }
 
     /// Drops the message if the heap has no room for a copy.
-    private static void ifCopyFits(Publication publication, Runnable publishCopy) {
+    private static void runIfCopyFits(Publication publication, Runnable publishCopy) {
         int bytes = publication.getSerializedSize();
         if (bytes < CHARGED_BYTES_MIN) {
             publishCopy.run();
-        } else if (COPIES.tryCharge(bytes)) {
+        } else if (MESSAGE_COPIES_HEAP.tryCharge(bytes)) {
             try {
                 publishCopy.run();
             } finally {
-                COPIES.release(bytes);
+                MESSAGE_COPIES_HEAP.release(bytes);
             }
         }
     }
@@ -75,11 +77,11 @@ public final class BusService extends BusGrpc.BusImplBase {
             @Override
             public void onNext(Publication publication) {
                 received++;
-                deliveries.acquireUninterruptibly();
+                deliveryPermits.acquireUninterruptibly();
                 try {
                     subscribers.accept(publication);
                 } finally {
-                    deliveries.release();
+                    deliveryPermits.release();
                 }
             }
 

@@ -19,34 +19,36 @@ public final class Outbox {
     private static final long OVERHEAD_BYTES = 100;
 
     /// gRPC copies a message for each receiver. From this size, the copy needs room under the ceiling.
-    private static final int LARGE_BYTES = 64 << 10;
+    private static final int LARGE_MESSAGE_BYTES = 64 << 10;
 
-    private static final LogThrottle WARNINGS = new LogThrottle(MonotonicClock.SYSTEM);
+    private static final LogThrottle WARNING_THROTTLE = new LogThrottle(MonotonicClock.SYSTEM);
 
     private final Queue<Publication> queue = new ConcurrentLinkedQueue<>();
-    private final AtomicLong bytes = new AtomicLong();
-    private final LongAdder dropped;
-    private final QueuedPublications all;
+    private final AtomicLong queuedBytes = new AtomicLong();
+    private final LongAdder droppedMessages;
+    private final QueuedPublications queuedPublications;
     private volatile boolean isClosed;
 
-    /// @param dropped counts the messages for which there was no room
-    public Outbox(LongAdder dropped) {
-        this(dropped, QueuedPublications.PROCESS);
+    /// @param droppedMessages counts the messages for which there was no room
+    public Outbox(LongAdder droppedMessages) {
+        this(droppedMessages, QueuedPublications.PROCESS);
     }
 
-    Outbox(LongAdder dropped, QueuedPublications all) {
-        this.dropped = dropped;
-        this.all = all;
+    Outbox(LongAdder droppedMessages, QueuedPublications queuedPublications) {
+        this.droppedMessages = droppedMessages;
+        this.queuedPublications = queuedPublications;
     }
 
     /// Adds a message; returns false if there is no room for it.
     public boolean offer(Publication publication) {
-        long size = size(publication);
-        long before = bytes.getAndAdd(size);
+        long size = memoryBytes(publication);
+        long before = queuedBytes.getAndAdd(size);
         // With a small heap, one slow receiver must leave room for the others.
-        if (before + size > Publications.WAITING_BYTES_MAX || before > all.bytesMax() / 3 || !all.tryAdd(publication)) {
-            bytes.addAndGet(-size);
-            dropped.increment();
+        if (before + size > Publications.QUEUED_BYTES_MAX
+                || before > queuedPublications.bytesMax() / 3
+                || !queuedPublications.tryAdd(publication)) {
+            queuedBytes.addAndGet(-size);
+            droppedMessages.increment();
             return false;
         }
         queue.add(publication);
@@ -59,20 +61,22 @@ public final class Outbox {
     /// Removes the oldest message; null if there is none.
     public @Nullable Publication poll() {
         for (var next = queue.poll(); next != null; next = queue.poll()) {
-            long size = size(next);
-            bytes.addAndGet(-size);
-            all.remove(next);
-            if (size < LARGE_BYTES ? !MemoryCeiling.PROCESS.isExhausted() : MemoryCeiling.PROCESS.hasRoom(size)) {
+            long size = memoryBytes(next);
+            queuedBytes.addAndGet(-size);
+            queuedPublications.remove(next);
+            if (size < LARGE_MESSAGE_BYTES
+                    ? !MemoryCeiling.PROCESS.isExhausted()
+                    : MemoryCeiling.PROCESS.hasRoom(size)) {
                 return next;
             }
-            dropped.increment();
-            warnOfShortage();
+            droppedMessages.increment();
+            warnOfLowMemory();
         }
         return null;
     }
 
-    private static void warnOfShortage() {
-        if (WARNINGS.tryAcquire()) {
+    private static void warnOfLowMemory() {
+        if (WARNING_THROTTLE.tryAcquire()) {
             LOG.warning("Pub/sub messages do not reach other nodes: this process has no memory left to send them");
         }
     }
@@ -84,7 +88,7 @@ public final class Outbox {
     /// Drops all messages.
     public void clear() {
         while (poll() != null) {
-            dropped.increment();
+            droppedMessages.increment();
         }
     }
 
@@ -94,7 +98,7 @@ public final class Outbox {
         clear();
     }
 
-    private static long size(Publication publication) {
+    private static long memoryBytes(Publication publication) {
         return OVERHEAD_BYTES + publication.getSerializedSize();
     }
 }

@@ -8,7 +8,7 @@ import io.redpoll.proto.rpc.Publication;
 /// Creates the messages in which cluster nodes forward published pub/sub messages to each other.
 public final class Publications {
     /// The most bytes that may wait for one node. Further messages are dropped.
-    public static final int WAITING_BYTES_MAX = 8 << 20;
+    public static final int QUEUED_BYTES_MAX = 8 << 20;
 
     private Publications() {}
 

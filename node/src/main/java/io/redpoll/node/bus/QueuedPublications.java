@@ -31,7 +31,7 @@ final class QueuedPublications {
 
     /// Charges a message for one more receiver; returns false if it does not fit.
     synchronized boolean tryAdd(Publication publication) {
-        boolean fits = heap.tryCharge(bytesOfEntry(publication));
+        boolean fits = heap.tryCharge(bytesToCharge(publication));
         if (fits) {
             receiverCounts.merge(publication, 1, Integer::sum);
         }
@@ -40,11 +40,11 @@ final class QueuedPublications {
 
     synchronized void remove(Publication publication) {
         receiverCounts.computeIfPresent(publication, (_, count) -> count == 1 ? null : count - 1);
-        heap.release(bytesOfEntry(publication));
+        heap.release(bytesToCharge(publication));
     }
 
     @GuardedBy("this")
-    private int bytesOfEntry(Publication publication) {
+    private int bytesToCharge(Publication publication) {
         return QUEUE_ENTRY_BYTES
                 + (receiverCounts.containsKey(publication)
                         ? 0

@@ -34,15 +34,15 @@ public final class ClusterCommands implements Family {
     private final ServingState state;
     private final NodeEntry self;
     private final Keyspace keyspace;
-    private final LongSupplier offset;
+    private final LongSupplier replicationOffset;
 
     /// @param self this node, as it announces itself
-    /// @param offset this node's replication offset
-    public ClusterCommands(ServingState state, NodeEntry self, Keyspace keyspace, LongSupplier offset) {
+    /// @param replicationOffset this node's replication offset
+    public ClusterCommands(ServingState state, NodeEntry self, Keyspace keyspace, LongSupplier replicationOffset) {
         this.state = state;
         this.self = self;
         this.keyspace = keyspace;
-        this.offset = offset;
+        this.replicationOffset = replicationOffset;
     }
 
     @Override
@@ -50,11 +50,11 @@ public final class ClusterCommands implements Family {
         return Group.CLUSTER;
     }
 
-    private SlotMap slots() {
+    private SlotMap requireSlotMap() {
         if (!state.isClusterEnabled()) {
             throw CLUSTER_DISABLED;
         }
-        return state.slots();
+        return state.slotMap();
     }
 
     final Command cluster = holdsSubcommands("cluster")
@@ -75,7 +75,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with lines of `field:value`.
     void info(Call call) {
-        call.reply().verbatim("txt", ClusterText.info(state));
+        call.reply().verbatim("txt", ClusterText.formatInfo(state));
     }
 
     final Command clusterNodes = runs("cluster|nodes", LOADING, STALE)
@@ -88,8 +88,11 @@ public final class ClusterCommands implements Family {
     void nodes(Call call) {
         TextReply.send(
                 call,
-                text -> ClusterText.nodes(
-                        slots(), self, call.session(), piece -> text.rawBytes(piece.getBytes(StandardCharsets.UTF_8))));
+                text -> ClusterText.writeNodeLines(
+                        requireSlotMap(),
+                        self,
+                        call.session(),
+                        piece -> text.rawBytes(piece.getBytes(StandardCharsets.UTF_8))));
     }
 
     final Command clusterMyid = runs("cluster|myid", LOADING, STALE)
@@ -99,7 +102,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with 40 hexadecimal digits.
     void myid(Call call) {
-        call.reply().bulk(slots().self());
+        call.reply().bulk(requireSlotMap().ownNodeId());
     }
 
     final Command clusterMyshardid = runs("cluster|myshardid", LOADING, STALE)
@@ -110,8 +113,8 @@ public final class ClusterCommands implements Family {
 
     /// Replies with the shard's id (40 hexadecimal digits), or with the node's id if the node belongs to no shard.
     void myshardid(Call call) {
-        var shard = slots().shardOfNode(slots().self());
-        call.reply().bulk(shard == null ? slots().self() : shard.getId());
+        var shard = requireSlotMap().shardOfNode(requireSlotMap().ownNodeId());
+        call.reply().bulk(shard == null ? requireSlotMap().ownNodeId() : shard.getId());
     }
 
     final Command clusterKeyslot = runs("cluster|keyslot key:string", LOADING, STALE)
@@ -121,7 +124,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with 0 to 16383.
     void keyslot(Call call) {
-        slots();
+        requireSlotMap();
         call.reply().integer(call.at(2).slot());
     }
 
@@ -132,8 +135,8 @@ public final class ClusterCommands implements Family {
 
     /// Replies with the number of keys.
     void countkeysinslot(Call call) {
-        slots();
-        call.reply().integer(keyspace.size(KEY_COUNT_DB, slotAt(call, 2)));
+        requireSlotMap();
+        call.reply().integer(keyspace.size(KEY_COUNT_DB, parseSlotArgument(call, 2)));
     }
 
     final Command clusterGetkeysinslot = runs("cluster|getkeysinslot slot:integer count:integer", STALE)
@@ -144,9 +147,9 @@ public final class ClusterCommands implements Family {
 
     /// Replies with an array of at most `count` names.
     void getkeysinslot(Call call) {
-        slots();
+        requireSlotMap();
         long requested = call.longAt(3);
-        int slot = slotAt(call, 2);
+        int slot = parseSlotArgument(call, 2);
         if (requested < 0) {
             throw CommandException.error("Invalid number of keys");
         }
@@ -160,7 +163,7 @@ public final class ClusterCommands implements Family {
         });
     }
 
-    static int slotAt(Call call, int index) {
+    static int parseSlotArgument(Call call, int index) {
         long slot = call.longAt(index);
         if (slot < 0 || slot >= HashSlot.COUNT) {
             throw CommandException.error("Invalid slot");
@@ -179,8 +182,8 @@ public final class ClusterCommands implements Family {
     /// Replies with an array for each range: first slot, last slot, the master, then the replicas that are not failing.
     /// Each node is given as host, port, id and a map of metadata.
     void slots(Call call) {
-        var slots = slots();
-        var ranges = ranges(slots);
+        var slots = requireSlotMap();
+        var ranges = sortedRanges(slots);
         var reply = call.reply();
         reply.array(ranges.size());
         var nodesOfShards = new IdentityHashMap<ShardEntry, List<NodeEntry>>();
@@ -190,23 +193,23 @@ public final class ClusterCommands implements Family {
             reply.integer(range.first());
             reply.integer(range.last());
             for (var entry : nodes) {
-                var node = SlotMap.shownTo(call.session(), entry);
+                var node = SlotMap.entryShownTo(call.session(), entry);
                 reply.array(4);
                 if (state.preferredEndpoint() == Endpoint.UNKNOWN_ENDPOINT) {
                     reply.nil();
                 } else {
-                    reply.bulk(state.endpoint(node));
+                    reply.bulk(state.endpointOf(node));
                 }
                 reply.integer(SlotMap.port(node, call.session()));
                 reply.bulk(node.getId());
-                otherNames(call, node);
+                writeNodeMetadata(call, node);
             }
         }
     }
 
     /// Writes a node's metadata in CLUSTER SLOTS: its IP address and host name, unless that is the preferred endpoint,
     /// and its availability zone.
-    private void otherNames(Call call, NodeEntry node) {
+    private void writeNodeMetadata(Call call, NodeEntry node) {
         boolean showsHost = state.preferredEndpoint() != Endpoint.IP;
         boolean showsHostname = state.preferredEndpoint() != Endpoint.HOSTNAME
                 && !node.getHostname().isEmpty();
@@ -230,7 +233,7 @@ public final class ClusterCommands implements Family {
         }
     }
 
-    private static List<Range> ranges(SlotMap slots) {
+    private static List<Range> sortedRanges(SlotMap slots) {
         var ranges = new ArrayList<Range>();
         for (var shard : slots.shards()) {
             for (var range : shard.getSlotsList()) {
@@ -243,7 +246,7 @@ public final class ClusterCommands implements Family {
 
     private static List<NodeEntry> servingNodes(ShardEntry shard, SlotMap slots) {
         var nodes = new ArrayList<NodeEntry>();
-        var master = slots.master(shard);
+        var master = slots.masterOf(shard);
         if (master != null) {
             nodes.add(master);
         }
@@ -264,7 +267,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with a map for each shard: `slots`, a flat array of first and last slots, and `nodes`, a map for each.
     void shards(Call call) {
-        var slots = slots();
+        var slots = requireSlotMap();
         var reply = call.reply();
         reply.array(slots.shards().size());
         for (var shard : slots.shards()) {
@@ -277,7 +280,7 @@ public final class ClusterCommands implements Family {
             }
             reply.bulk("nodes");
             var nodes = new ArrayList<NodeEntry>();
-            var master = slots.master(shard);
+            var master = slots.masterOf(shard);
             if (master != null) {
                 nodes.add(master);
             }
@@ -287,14 +290,14 @@ public final class ClusterCommands implements Family {
                     .forEach(nodes::add);
             reply.array(nodes.size());
             for (var node : nodes) {
-                shardNode(call, node, node.getId().equals(shard.getMaster()));
+                writeShardNode(call, node, node.getId().equals(shard.getMaster()));
             }
         }
     }
 
-    private void shardNode(Call call, NodeEntry entry, boolean isMaster) {
+    private void writeShardNode(Call call, NodeEntry entry, boolean isMaster) {
         var reply = call.reply();
-        var node = SlotMap.shownTo(call.session(), entry);
+        var node = SlotMap.entryShownTo(call.session(), entry);
         boolean isSelf = node.getId().equals(self.getId());
         reply.map(7
                 + (node.getTlsPort() == 0 ? 0 : 1)
@@ -311,7 +314,7 @@ public final class ClusterCommands implements Family {
         reply.bulk("ip");
         reply.bulk(node.getHost());
         reply.bulk("endpoint");
-        reply.bulk(state.endpoint(node));
+        reply.bulk(state.endpointOf(node));
         if (!node.getHostname().isEmpty()) {
             reply.bulk("hostname");
             reply.bulk(node.getHostname());
@@ -319,7 +322,7 @@ public final class ClusterCommands implements Family {
         reply.bulk("role");
         reply.bulk(isMaster ? "master" : "replica");
         reply.bulk("replication-offset");
-        reply.integer(isSelf ? offset.getAsLong() : 0);
+        reply.integer(isSelf ? replicationOffset.getAsLong() : 0);
         reply.bulk("health");
         if (node.getFailing()) {
             reply.bulk("fail");
@@ -340,7 +343,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with an array of lines in the format of CLUSTER NODES.
     void replicas(Call call) {
-        var slots = slots();
+        var slots = requireSlotMap();
         var id = call.at(2).toString();
         var shard = slots.shardOfNode(id);
         if (shard == null) {
@@ -370,7 +373,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with an empty array.
     void links(Call call) {
-        slots();
+        requireSlotMap();
         call.reply().array(0);
     }
 
@@ -383,7 +386,7 @@ public final class ClusterCommands implements Family {
     /// Replies with 1 if the sentinels agree that the node is failing, else 0.
     void countFailureReports(Call call) {
         var id = call.at(2).toString();
-        var node = slots().node(id);
+        var node = requireSlotMap().node(id);
         if (node == null) {
             throw CommandException.error("Unknown node " + id);
         }
@@ -398,16 +401,16 @@ public final class ClusterCommands implements Family {
 
     /// Replies with OK.
     void readonly(Call call) {
-        requireRedirects(call);
+        requireRedirectSupport(call);
         call.session().options().setReadonly(true);
         call.reply().ok();
     }
 
     /// Refuses clients that are never redirected: READONLY and READWRITE are for clients of a cluster, and for those
     /// with CLIENT CAPA redirect.
-    private void requireRedirects(Call call) {
+    private void requireRedirectSupport(Call call) {
         if (!call.session().options().followsRedirects()) {
-            slots();
+            requireSlotMap();
         }
     }
 
@@ -419,7 +422,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with OK.
     void readwrite(Call call) {
-        requireRedirects(call);
+        requireRedirectSupport(call);
         call.session().options().setReadonly(false);
         call.reply().ok();
     }
@@ -432,7 +435,7 @@ public final class ClusterCommands implements Family {
 
     /// Replies with OK.
     void asking(Call call) {
-        slots();
+        requireSlotMap();
         call.session().options().setAsking(true);
         call.reply().ok();
     }

@@ -37,27 +37,27 @@ final class ClusterDissolution {
     /// Each node takes a connection.
     static final int NODES_MAX = 32;
 
-    private static final int SECONDS_MAX = 60;
+    private static final int TIMEOUT_SECONDS = 60;
     private static final int REPLY_BYTES_MAX = 1 << 10;
 
     /// The same on all nodes, so that two clusters do not dissolve each other.
     private static final Comparator<ClusterMap> SMALLER_FIRST = Comparator.<ClusterMap>comparingInt(
-                    map -> slots(map).cardinality())
+                    map -> assignedSlots(map).cardinality())
             .thenComparingInt(ClusterMap::getNodesCount)
             .thenComparing(map -> nodesById(map).getFirst().getId());
 
     private ClusterDissolution() {}
 
     /// Chooses which of two clusters to dissolve; empty if they cannot become one.
-    static Optional<ClusterMap> choose(ClusterMap one, ClusterMap other) {
-        if (slots(one).intersects(slots(other))) {
+    static Optional<ClusterMap> chooseCluster(ClusterMap one, ClusterMap other) {
+        if (assignedSlots(one).intersects(assignedSlots(other))) {
             return Optional.empty();
         }
-        return Stream.of(one, other).filter(ClusterDissolution::isAllowed).min(SMALLER_FIRST);
+        return Stream.of(one, other).filter(ClusterDissolution::canDissolve).min(SMALLER_FIRST);
     }
 
     /// Whether the drafts of the nodes can hold everything that was configured in this cluster.
-    static boolean isAllowed(ClusterMap map) {
+    static boolean canDissolve(ClusterMap map) {
         return map.getNodesCount() <= NODES_MAX
                 && map.getSentinelsList().stream().allMatch(SentinelEntry::getInNode)
                 && map.getShardsList().stream().allMatch(shard -> shard.getReplicasCount() == 0)
@@ -66,7 +66,7 @@ final class ClusterDissolution {
                 && map.getTransfersCount() == 0;
     }
 
-    private static BitSet slots(ClusterMap map) {
+    private static BitSet assignedSlots(ClusterMap map) {
         var slots = new BitSet();
         map.getShardsList().forEach(shard -> slots.or(SlotRanges.of(shard.getSlotsList())));
         return slots;
@@ -89,7 +89,7 @@ final class ClusterDissolution {
             for (var node : nodesById(map)) {
                 channels.add(peers.builderFor(node).build());
                 calls.add(JoiningGrpc.newBlockingV2Stub(channels.getLast())
-                        .withDeadlineAfter(SECONDS_MAX, TimeUnit.SECONDS)
+                        .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .withMaxInboundMessageSize(REPLY_BYTES_MAX)
                         .dissolve());
                 runStep(List.of(calls.getLast()), request.setStep(Step.LOCK).build());
@@ -99,13 +99,13 @@ final class ClusterDissolution {
         } finally {
             channels.forEach(ManagedChannel::shutdownNow);
             for (var call : calls) {
-                drain(call);
+                drainReplies(call);
             }
         }
     }
 
     /// A blocking call frees its buffers and its timer only while it is read.
-    private static void drain(BlockingClientCall<?, ?> call) throws InterruptedException {
+    private static void drainReplies(BlockingClientCall<?, ?> call) throws InterruptedException {
         try {
             while (call.read() != null) {
                 // Nobody needs the reply.

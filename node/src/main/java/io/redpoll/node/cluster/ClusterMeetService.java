@@ -63,12 +63,12 @@ import org.jspecify.annotations.Nullable;
 /// All calls may wait for other processes.
 public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ClusterMeetService.class.getName());
-    private static final int ANSWER_SECONDS_MAX = 10;
+    private static final int REPLY_TIMEOUT_SECONDS = 10;
 
     /// Enough time for the other node to start a sentinel, and to wait for its election.
-    private static final int JOIN_SECONDS_MAX = 60;
+    private static final int JOIN_TIMEOUT_SECONDS = 60;
 
-    private static final int RETRY_MS = 100;
+    private static final int RETRY_DELAY_MS = 100;
     private static final int SHARD_ID_BYTES = 20;
 
     /// How many connections this node opens at a time because peers ask it to join.
@@ -78,29 +78,29 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private static final int WAITING_CALLS_MAX = 32;
 
     /// How many MEET commands have a connection at a time. More could use up the reserved file descriptors.
-    private static final int MEETINGS_MAX = 48;
+    private static final int CONCURRENT_MEETS_MAX = 48;
 
     /// A MEET dissolves no further cluster while it has more nodes left to meet.
     private static final int REMAINING_NODES_MAX = 2 * ClusterDissolution.NODES_MAX;
 
-    private final Semaphore meetings = new Semaphore(MEETINGS_MAX, true);
-    private final Semaphore invitations = new Semaphore(INVITATIONS_MAX);
-    private final Semaphore waitingCalls = new Semaphore(WAITING_CALLS_MAX, true);
+    private final Semaphore meetPermits = new Semaphore(CONCURRENT_MEETS_MAX, true);
+    private final Semaphore invitationPermits = new Semaphore(INVITATIONS_MAX);
+    private final Semaphore waitingCallPermits = new Semaphore(WAITING_CALLS_MAX, true);
 
-    private final MembershipLock membership = new MembershipLock();
+    private final MembershipLock membershipLock = new MembershipLock();
 
     /// Held while slots are taken from their owners, which needs a set of slots for each owner.
-    private final ReentrantLock unassigning = new ReentrantLock();
+    private final ReentrantLock unassignLock = new ReentrantLock();
 
     /// One at a time, because each keeps a map and a connection to each of its nodes.
-    private final Semaphore dissolutions = new Semaphore(1);
+    private final Semaphore dissolutionPermit = new Semaphore(1);
 
     private final ServingState state;
-    private final ControlLink control;
-    private final SentinelHosting hosting;
+    private final ControlLink controlLink;
+    private final SentinelHosting sentinelHosting;
     private final PeerChannels peers;
-    private final ReturningSlotGuard formerSlots;
-    private final OwnShard shard;
+    private final ReturningSlotGuard returningSlotGuard;
+    private final OwnShard ownShard;
 
     /// The state of this node in its shard.
     ///
@@ -109,18 +109,18 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     public ClusterMeetService(
             ServingState state,
-            ControlLink control,
-            SentinelHosting hosting,
+            ControlLink controlLink,
+            SentinelHosting sentinelHosting,
             PeerChannels peers,
-            ReturningSlotGuard formerSlots,
-            OwnShard shard) {
+            ReturningSlotGuard returningSlotGuard,
+            OwnShard ownShard) {
         this.state = state;
-        this.control = control;
-        this.hosting = hosting;
+        this.controlLink = controlLink;
+        this.sentinelHosting = sentinelHosting;
         this.peers = peers;
-        this.formerSlots = formerSlots;
-        this.shard = shard;
-        control.onMap(hosting::mapChanged);
+        this.returningSlotGuard = returningSlotGuard;
+        this.ownShard = ownShard;
+        controlLink.addMapListener(sentinelHosting::onMapChanged);
     }
 
     /// Restores the saved cluster map after a restart, and this node's sentinel if it ran one. Called once, before the
@@ -128,11 +128,11 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     ///
     /// @throws IOException if the data directory cannot be used
     public void start() throws IOException {
-        control.start();
-        if (control.isMember()) {
-            hosting.resume(state.slots().map());
+        controlLink.start();
+        if (controlLink.isInCluster()) {
+            sentinelHosting.resumeSentinel(state.slotMap().clusterMap());
         } else {
-            hosting.resumeIfNeeded(control.savedMap());
+            sentinelHosting.resumeIfNeeded(controlLink.savedMap());
         }
     }
 
@@ -141,12 +141,12 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @return null on success, otherwise the reason of the failure
     @Nullable
     String meet(HostAndPort other) throws InterruptedException {
-        if (!meetings.tryAcquire(JOIN_SECONDS_MAX, TimeUnit.SECONDS)) {
+        if (!meetPermits.tryAcquire(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             return "the node is busy with other CLUSTER MEET commands, try again";
         }
         try {
             var remaining = new LinkedHashSet<>(List.of(other));
-            var deadline = Deadline.after(JOIN_SECONDS_MAX, TimeUnit.SECONDS);
+            var deadline = Deadline.after(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             String firstFailure = null;
             while (!remaining.isEmpty() && (firstFailure == null || !deadline.isExpired())) {
                 var next = remaining.getFirst();
@@ -156,33 +156,35 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
             return firstFailure;
         } finally {
-            meetings.release();
+            meetPermits.release();
         }
     }
 
-    /// @param remaining gets the nodes of a dissolved cluster, which this node must meet, too
+    /// @param nodesToMeet gets the nodes of a dissolved cluster, which this node must meet, too
     /// @param deadline for retries and dissolutions
-    private @Nullable String connectAndMeet(HostAndPort other, Set<HostAndPort> remaining, Deadline deadline)
+    private @Nullable String connectAndMeet(HostAndPort other, Set<HostAndPort> nodesToMeet, Deadline deadline)
             throws InterruptedException {
         var channel = peers.builderFor(other.host(), other.port()).build();
         try {
             while (true) {
                 try {
-                    var status = ask(channel);
-                    if (status.nodeId().equals(state.slots().self())) {
+                    var status = describeOtherNode(channel);
+                    if (status.nodeId().equals(state.slotMap().ownNodeId())) {
                         return null;
                     }
-                    control.located(NodeAnnouncement.addressTowards(other));
-                    if (!control.isMember()) {
-                        return joinExclusively(channel, status, other.host());
+                    controlLink.setOwnHostIfUnknown(NodeAnnouncement.localAddressTowards(other));
+                    if (!controlLink.isInCluster()) {
+                        return joinUnderLock(channel, status, other.host());
                     }
                     if (!status.isInCluster()) {
-                        return invite(channel);
+                        return inviteToOwnCluster(channel);
                     }
-                    if (state.slots().node(status.nodeId()) != null) {
+                    if (state.slotMap().node(status.nodeId()) != null) {
                         return null;
                     }
-                    var refusal = deadline.isExpired() ? "the merge has timed out" : dissolveOne(channel, remaining);
+                    var refusal = deadline.isExpired()
+                            ? "the merge has timed out"
+                            : dissolveEitherCluster(channel, nodesToMeet);
                     if (refusal != null) {
                         return "node " + status.nodeId() + " belongs to another cluster: " + refusal;
                     }
@@ -193,7 +195,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                     if (deadline.isExpired()) {
                         return PeerErrors.describe(failed);
                     }
-                    Thread.sleep(RETRY_MS);
+                    Thread.sleep(RETRY_DELAY_MS);
                 }
             }
         } catch (StatusRuntimeException | IOException unanswered) {
@@ -203,24 +205,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         }
     }
 
-    /// Dissolves this node's cluster or that of the other node, and adds its nodes to `remaining`.
+    /// Dissolves this node's cluster or that of the other node, and adds its nodes to `nodesToMeet`.
     ///
     /// @return null on success, otherwise the reason of the failure
-    private @Nullable String dissolveOne(ManagedChannel channel, Set<HostAndPort> remaining)
+    private @Nullable String dissolveEitherCluster(ManagedChannel channel, Set<HostAndPort> nodesToMeet)
             throws InterruptedException {
-        if (remaining.size() > REMAINING_NODES_MAX) {
+        if (nodesToMeet.size() > REMAINING_NODES_MAX) {
             return "too many nodes are left from earlier merges";
         }
-        if (!dissolutions.tryAcquire()) {
-            throw MembershipLock.tryAgain("this node is merging with another cluster");
+        if (!dissolutionPermit.tryAcquire()) {
+            throw MembershipLock.retryableError("this node is merging with another cluster");
         }
         try {
-            var chosen = clusterToDissolve(status(channel));
+            var chosen = clusterToDissolve(requestStatus(channel));
             if (chosen == null) {
                 return "their slots overlap, or both are in use";
             }
             ClusterDissolution.run(chosen, peers);
-            chosen.getNodesList().stream().flatMap(SentinelAddresses::of).forEach(remaining::add);
+            chosen.getNodesList().stream().flatMap(SentinelAddresses::of).forEach(nodesToMeet::add);
             return null;
         } catch (IllegalArgumentException invalid) {
             return "its map is invalid";
@@ -230,24 +232,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
             return PeerErrors.describe(failed);
         } finally {
-            dissolutions.release();
+            dissolutionPermit.release();
         }
     }
 
     private @Nullable ClusterMap clusterToDissolve(StatusReply other) {
-        var own = state.slots();
+        var own = state.slotMap();
         var theirs = other.getMap();
         MapCheck.checkAndEstimateBytes(theirs);
         boolean isRelated = theirs.getNodesList().stream().anyMatch(node -> own.node(node.getId()) != null);
-        if (isRelated || !isInCluster(other) || own.version() == 0 || own.node(own.self()) == null) {
-            throw MembershipLock.tryAgain("one of the two nodes has an outdated cluster map");
+        if (isRelated || !isInCluster(other) || own.version() == 0 || own.node(own.ownNodeId()) == null) {
+            throw MembershipLock.retryableError("one of the two nodes has an outdated cluster map");
         }
-        return ClusterDissolution.choose(own.map(), theirs).orElse(null);
+        return ClusterDissolution.chooseCluster(own.clusterMap(), theirs).orElse(null);
     }
 
     @Override
     public StreamObserver<DissolveRequest> dissolve(StreamObserver<DissolveReply> replies) {
-        var call = new DissolveCall(control, hosting, membership, shard, replies);
+        var call = new DissolveCall(controlLink, sentinelHosting, membershipLock, ownShard, replies);
         ((ServerCallStreamObserver<DissolveReply>) replies).setOnCloseHandler(call::end);
         return call;
     }
@@ -255,24 +257,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// The facts about the other node. Its map is not kept, because many commands may wait for that node.
     private record OtherNode(String nodeId, boolean isInCluster, boolean hasUnrelatedMap) {}
 
-    private OtherNode ask(ManagedChannel channel) throws IOException {
-        var status = status(channel);
+    private OtherNode describeOtherNode(ManagedChannel channel) throws IOException {
+        var status = requestStatus(channel);
         if (!Ids.isValid(status.getNodeId())) {
             throw new IOException("its ID is invalid");
         }
-        return new OtherNode(status.getNodeId(), isInCluster(status), control.isOfAnotherCluster(status.getMap()));
+        return new OtherNode(status.getNodeId(), isInCluster(status), controlLink.isOfAnotherCluster(status.getMap()));
     }
 
-    private static StatusReply status(ManagedChannel channel) {
+    private static StatusReply requestStatus(ManagedChannel channel) {
         return ShardGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());
     }
 
-    private @Nullable String invite(ManagedChannel channel) {
-        var self = control.self();
+    private @Nullable String inviteToOwnCluster(ManagedChannel channel) {
+        var self = controlLink.self();
         var reply = JoiningGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(JOIN_SECONDS_MAX, TimeUnit.SECONDS)
+                .withDeadlineAfter(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join(JoinRequest.newBuilder()
                         .setHost(self.getHost())
                         .setPort(self.getPeerPort())
@@ -286,68 +288,69 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                         .anyMatch(node -> node.getId().equals(other.getNodeId()));
     }
 
-    private @Nullable String joinExclusively(ManagedChannel channel, OtherNode other, String host)
+    private @Nullable String joinUnderLock(ManagedChannel channel, OtherNode other, String host)
             throws InterruptedException {
-        membership.lock();
+        membershipLock.lock();
         try {
-            if (control.isMember()) {
-                throw MembershipLock.tryAgain("this node has just joined a cluster");
+            if (controlLink.isInCluster()) {
+                throw MembershipLock.retryableError("this node has just joined a cluster");
             }
-            return join(channel, other, host);
+            return joinClusterOf(channel, other, host);
         } finally {
-            membership.unlock();
+            membershipLock.unlock();
         }
     }
 
-    private @Nullable String join(ManagedChannel channel, OtherNode other, String host) throws InterruptedException {
+    private @Nullable String joinClusterOf(ManagedChannel channel, OtherNode other, String host)
+            throws InterruptedException {
         var refusal = leaveFormerCluster(other);
         if (refusal != null) {
             return refusal;
         }
         var reply = JoiningGrpc.newBlockingStub(channel)
-                .withDeadlineAfter(JOIN_SECONDS_MAX, TimeUnit.SECONDS)
+                .withDeadlineAfter(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .admit(AdmitRequest.newBuilder()
-                        .setNode(asNewNode())
+                        .setNode(ownAddNodeRequest())
                         .setAskedHost(host)
                         .build());
         if (!reply.getAccepted()) {
             return reply.getReason();
         }
-        return enter(reply.getMap());
+        return enterCluster(reply.getMap());
     }
 
     /// Waits until this node's former cluster does not need its sentinel, unless the node returns to that cluster.
     ///
     /// @return null on success, otherwise the reason why this node cannot join the other one
     private @Nullable String leaveFormerCluster(OtherNode other) throws InterruptedException {
-        if (control.isMember() || (other.isInCluster() && !other.hasUnrelatedMap())) {
+        if (controlLink.isInCluster() || (other.isInCluster() && !other.hasUnrelatedMap())) {
             return null;
         }
         if (other.isInCluster()
-                && control.hasConfiguredSentinels()
-                && !state.slots().hasSentinelsInNodes()) {
+                && controlLink.hasConfiguredSentinels()
+                && !state.slotMap().hasSentinelsInNodes()) {
             // These sentinels would take the node out of the new cluster again.
             return "cluster-sentinels names the sentinels of another cluster: change it, and restart this node";
         }
-        return control.awaitSentinelReplacement();
+        return controlLink.awaitSentinelReplacement();
     }
 
-    private @Nullable String enter(ClusterMap map) {
+    private @Nullable String enterCluster(ClusterMap map) {
         try {
-            hosting.deleteFormerState(map);
+            sentinelHosting.deleteFormerRaftLog(map);
         } catch (IOException e) {
             return "the data of this node's former sentinel cannot be removed: " + e.getMessage();
         }
-        control.join(map);
+        controlLink.joinCluster(map);
         return null;
     }
 
     /// This node with the slots that it was given.
-    private AddNode asNewNode() {
+    private AddNode ownAddNodeRequest() {
         var node = AddNode.newBuilder()
-                .setNode(control.self())
-                .setFormerShardId(shard.id().get());
-        var draft = state.slots().shardOfNode(state.slots().self());
+                .setNode(controlLink.self())
+                .setFormerShardId(ownShard.id().get());
+        var draft = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
         if (draft != null) {
             node.setShard(draft);
         }
@@ -358,13 +361,14 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     public void join(JoinRequest request, StreamObserver<JoinReply> replies) {
         try {
             var other = checkedAddress(request.getHost(), request.getPort());
-            var reason = isComplete(request.getMap()) ? joinWith(request.getMap(), other) : acceptInvitation(other);
+            var reason =
+                    isEnoughToJoin(request.getMap()) ? joinWithMap(request.getMap(), other) : acceptInvitation(other);
             replies.onNext(JoinReply.newBuilder()
                     .setReason(reason == null ? "" : reason)
                     .build());
             replies.onCompleted();
         } catch (IOException | InterruptedException e) {
-            replies.onError(failure(e));
+            replies.onError(unavailableError(e));
         }
     }
 
@@ -376,69 +380,69 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     private @Nullable String acceptInvitation(HostAndPort other) throws InterruptedException {
-        if (!invitations.tryAcquire(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)) {
+        if (!invitationPermits.tryAcquire(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             return "the node is busy with other invitations, try again";
         }
         try {
             return meet(other);
         } finally {
-            invitations.release();
+            invitationPermits.release();
         }
     }
 
     /// Whether a map has all that this node needs to join: the node itself, and a sentinel.
-    private boolean isComplete(ClusterMap map) {
+    private boolean isEnoughToJoin(ClusterMap map) {
         return map.getSentinelsCount() > 0
                 && map.getNodesList().stream()
-                        .anyMatch(node -> node.getId().equals(control.self().getId()));
+                        .anyMatch(node -> node.getId().equals(controlLink.self().getId()));
     }
 
-    private @Nullable String joinWith(ClusterMap map, HostAndPort other) {
+    private @Nullable String joinWithMap(ClusterMap map, HostAndPort other) {
         try {
-            control.located(NodeAnnouncement.addressTowards(other));
+            controlLink.setOwnHostIfUnknown(NodeAnnouncement.localAddressTowards(other));
         } catch (IOException unknown) {
             return other + " cannot be reached: " + PeerErrors.describe(unknown);
         }
-        return enter(map);
+        return enterCluster(map);
     }
 
     @Override
     public void admit(AdmitRequest request, StreamObserver<ProposalReply> replies) {
-        answer(replies, () -> {
-            control.located(request.getAskedHost());
+        runAndReply(replies, () -> {
+            controlLink.setOwnHostIfUnknown(request.getAskedHost());
             // The caller holds its own lock. New nodes wait only in the order of their ids, so that a ring
             // of them cannot deadlock (wait-die).
-            if (control.isMember()
+            if (controlLink.isInCluster()
                     || request.getNode()
                                     .getNode()
                                     .getId()
-                                    .compareTo(state.slots().self())
+                                    .compareTo(state.slotMap().ownNodeId())
                             < 0) {
-                membership.lock();
+                membershipLock.lock();
             } else {
-                membership.lockWithoutWaiting();
+                membershipLock.lockWithoutWaiting();
             }
             try {
-                var begun = beginCluster();
+                var begun = createClusterIfNeeded();
                 return begun.getAccepted() ? propose(request.getNode()) : begun;
             } finally {
-                membership.unlock();
+                membershipLock.unlock();
             }
         });
     }
 
     @Override
     public void begin(BeginRequest request, StreamObserver<BeginReply> replies) {
-        answer(replies, () -> {
-            control.located(request.getAskedHost());
-            hosting.startFirstIfNeeded();
-            return ownSentinel();
+        runAndReply(replies, () -> {
+            controlLink.setOwnHostIfUnknown(request.getAskedHost());
+            sentinelHosting.startFirstSentinelIfNeeded();
+            return ownSentinelAddressReply();
         });
     }
 
     @Override
     public void host(HostRequest request, StreamObserver<BeginReply> replies) {
-        answer(replies, () -> {
+        runAndReply(replies, () -> {
             if (request.getOthersCount() > MapCheck.SENTINELS_MAX) {
                 throw new IOException("the request names too many sentinels");
             }
@@ -446,9 +450,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             for (var other : request.getOthersList()) {
                 others.add(checkedAddress(other.getHost(), other.getPort()));
             }
-            control.located(request.getAskedHost());
-            hosting.start(others);
-            return ownSentinel();
+            controlLink.setOwnHostIfUnknown(request.getAskedHost());
+            sentinelHosting.startSentinel(others);
+            return ownSentinelAddressReply();
         });
     }
 
@@ -457,27 +461,27 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         R run() throws IOException, InterruptedException;
     }
 
-    private <R> void answer(StreamObserver<R> replies, WaitingCall<R> call) {
+    private <R> void runAndReply(StreamObserver<R> replies, WaitingCall<R> call) {
         try {
-            if (!waitingCalls.tryAcquire(JOIN_SECONDS_MAX, TimeUnit.SECONDS)) {
+            if (!waitingCallPermits.tryAcquire(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
                 throw new IOException("the node is still waiting for its sentinels, try again");
             }
             try {
                 replies.onNext(call.run());
             } finally {
-                waitingCalls.release();
+                waitingCallPermits.release();
             }
             replies.onCompleted();
         } catch (StatusRuntimeException busy) {
             replies.onError(busy);
         } catch (IOException | InterruptedException e) {
-            replies.onError(failure(e));
+            replies.onError(unavailableError(e));
         }
     }
 
     /// The address of the sentinel in this node, which is that of the node.
-    private BeginReply ownSentinel() throws IOException {
-        var self = control.self();
+    private BeginReply ownSentinelAddressReply() throws IOException {
+        var self = controlLink.self();
         var address = checkedAddress(self.getHost(), self.getPeerPort());
         return BeginReply.newBuilder()
                 .setHost(address.host())
@@ -485,76 +489,78 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
                 .build();
     }
 
-    private static StatusRuntimeException failure(Exception cause) {
+    private static StatusRuntimeException unavailableError(Exception cause) {
         return Status.UNAVAILABLE.withDescription(PeerErrors.describe(cause)).asRuntimeException();
     }
 
     /// Makes this node the first one of a new cluster, unless it is in a cluster already. Needs the lock.
-    private ProposalReply beginCluster() throws IOException, InterruptedException {
-        if (control.isMember()) {
+    private ProposalReply createClusterIfNeeded() throws IOException, InterruptedException {
+        if (controlLink.isInCluster()) {
             return ProposalReply.newBuilder().setAccepted(true).build();
         }
-        hosting.startFirstIfNeeded();
-        return propose(asNewNode());
+        sentinelHosting.startFirstSentinelIfNeeded();
+        return propose(ownAddNodeRequest());
     }
 
     private ProposalReply propose(AddNode node) {
-        return control.proposeAndWait(Proposal.newBuilder().setMeet(node).build());
+        return controlLink.proposeAndWait(Proposal.newBuilder().setMeet(node).build());
     }
 
     /// Gives slots to this node, or takes them away.
     ///
     /// @return null on success, otherwise the reason of the failure
     @Nullable
-    String assign(List<SlotRange> slots, boolean remove) throws IOException, InterruptedException, ExecutionException {
-        if (!control.isMember() && !control.hasConfiguredSentinels()) {
-            var refusal = control.awaitSentinelReplacement(); // a draft would end the sentinel
+    String changeOwnSlots(List<SlotRange> slots, boolean isRemoval)
+            throws IOException, InterruptedException, ExecutionException {
+        if (!controlLink.isInCluster() && !controlLink.hasConfiguredSentinels()) {
+            var refusal = controlLink.awaitSentinelReplacement(); // a draft would end the sentinel
             if (refusal != null) {
                 return refusal;
             }
         }
-        if (!control.isMember()) {
+        if (!controlLink.isInCluster()) {
             try {
-                membership.lock();
+                membershipLock.lock();
             } catch (StatusRuntimeException busy) {
                 return PeerErrors.describe(busy);
             }
             try {
-                if (!control.isMember() && !control.hasConfiguredSentinels()) {
-                    return assignDraft(slots, remove);
+                if (!controlLink.isInCluster() && !controlLink.hasConfiguredSentinels()) {
+                    return changeSlotsInDraftMap(slots, isRemoval);
                 }
-                var begun = beginCluster();
+                var begun = createClusterIfNeeded();
                 if (!begun.getAccepted()) {
                     return begun.getReason();
                 }
             } finally {
-                membership.unlock();
+                membershipLock.unlock();
             }
         }
         awaitNewestMap();
-        if (remove) {
-            unassigning.lockInterruptibly();
+        if (isRemoval) {
+            unassignLock.lockInterruptibly();
             try {
-                return unassign(SlotRanges.of(slots));
+                return unassignSlots(SlotRanges.of(slots));
             } finally {
-                unassigning.unlock();
+                unassignLock.unlock();
             }
         }
         var requested = SlotRanges.of(slots);
         for (int slot = requested.nextSetBit(0); slot >= 0; slot = requested.nextSetBit(slot + 1)) {
-            var failure = formerSlots.deleteCopies(slot, state.slots().self());
+            var failure =
+                    returningSlotGuard.deleteOldCopies(slot, state.slotMap().ownNodeId());
             if (failure != null) {
                 return failure;
             }
         }
-        return propose(state.slots().self(), slots, false);
+        return propose(state.slotMap().ownNodeId(), slots, false);
     }
 
     /// Proposes to assign no slots. Unlike a real assignment, that is safe to repeat while the sentinels elect their
     /// leader. The reply has the newest map.
     private void awaitNewestMap() {
-        control.proposeAndWait(Proposal.newBuilder()
-                .setAssign(AssignSlots.newBuilder().setNodeId(state.slots().self()))
+        controlLink.proposeAndWait(Proposal.newBuilder()
+                .setAssign(AssignSlots.newBuilder().setNodeId(state.slotMap().ownNodeId()))
                 .build());
     }
 
@@ -564,15 +570,15 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// so here such a slot stays with its owner. The exception is a slot in which this master has keys of its own,
     /// after an interrupted move: `redis-cli --cluster fix` deletes the slot in order to give it to the node with
     /// most keys.
-    private @Nullable String unassign(BitSet requested) throws InterruptedException, ExecutionException {
-        var slots = state.slots();
+    private @Nullable String unassignSlots(BitSet requested) throws InterruptedException, ExecutionException {
+        var slots = state.slotMap();
         var byMaster = new LinkedHashMap<String, BitSet>();
         for (int slot : requested.stream().toArray()) {
             var owner = slots.shardOfSlot(slot);
             if (owner == null) {
                 return "Slot " + slot + " is already unassigned";
             }
-            if (slots.isMaster() && (slots.isOwnShard(slot) || formerSlots.hasCurrentKeys(slot))) {
+            if (slots.isMaster() && (slots.belongsToOwnShard(slot) || returningSlotGuard.hasCurrentKeys(slot))) {
                 byMaster.computeIfAbsent(owner.getMaster(), master -> new BitSet())
                         .set(slot);
             }
@@ -591,35 +597,36 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         return null;
     }
 
-    private @Nullable String propose(String master, List<SlotRange> slots, boolean remove)
+    private @Nullable String propose(String masterId, List<SlotRange> slots, boolean isRemoval)
             throws InterruptedException, ExecutionException {
-        var reply = control.propose(Proposal.newBuilder()
+        var reply = controlLink
+                .propose(Proposal.newBuilder()
                         .setAssign(AssignSlots.newBuilder()
-                                .setNodeId(master)
+                                .setNodeId(masterId)
                                 .addAllSlots(slots)
-                                .setRemove(remove))
+                                .setRemove(isRemoval))
                         .build())
                 .get();
         return reply.getAccepted() ? null : reply.getReason();
     }
 
-    private @Nullable String assignDraft(List<SlotRange> slots, boolean remove) throws IOException {
-        var former = state.slots().shardOfNode(state.slots().self());
+    private @Nullable String changeSlotsInDraftMap(List<SlotRange> slots, boolean isRemoval) throws IOException {
+        var former = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
         var own = former == null ? new BitSet() : SlotRanges.of(former.getSlotsList());
         for (var range : slots) {
             for (int slot = range.getFirst(); slot <= range.getLast(); slot++) {
-                if (own.get(slot) != remove) {
-                    return "Slot " + slot + (remove ? " is already unassigned" : " is already busy");
+                if (own.get(slot) != isRemoval) {
+                    return "Slot " + slot + (isRemoval ? " is already unassigned" : " is already busy");
                 }
-                own.set(slot, !remove);
+                own.set(slot, !isRemoval);
             }
         }
-        control.applyDraft(
-                draft(control.self(), former == null ? newShardId() : former.getId(), SlotRanges.fromBitSet(own)));
+        controlLink.applyDraftMap(createDraftMap(
+                controlLink.self(), former == null ? newShardId() : former.getId(), SlotRanges.fromBitSet(own)));
         return null;
     }
 
-    static ClusterMap draft(NodeEntry self, String shardId, List<SlotRange> slots) {
+    static ClusterMap createDraftMap(NodeEntry self, String shardId, List<SlotRange> slots) {
         return ClusterMap.newBuilder()
                 .addNodes(self)
                 .addShards(ShardEntry.newBuilder()
@@ -638,12 +645,12 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// Hands the Raft leadership over if the sentinel in this node has it. Call it before the node closes its port.
     public void resignSentinel() {
-        hosting.resign();
+        sentinelHosting.transferLeadership();
     }
 
     /// Stops the sentinel that this node runs, if there is one.
     @Override
     public void close() {
-        hosting.close();
+        sentinelHosting.close();
     }
 }

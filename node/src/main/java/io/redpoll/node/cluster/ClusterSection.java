@@ -7,14 +7,14 @@ import java.util.function.LongSupplier;
 /// INFO cluster: whether cluster mode is on.
 public final class ClusterSection implements InfoSection {
     private final ServingState state;
-    private final LongSupplier links;
+    private final LongSupplier busLinkCount;
     private final LongSupplier droppedMessages;
 
-    /// @param links number of nodes to which messages can be sent at the moment
+    /// @param busLinkCount number of nodes to which messages can be sent at the moment
     /// @param droppedMessages messages that were not delivered to another node
-    public ClusterSection(ServingState state, LongSupplier links, LongSupplier droppedMessages) {
+    public ClusterSection(ServingState state, LongSupplier busLinkCount, LongSupplier droppedMessages) {
         this.state = state;
-        this.links = links;
+        this.busLinkCount = busLinkCount;
         this.droppedMessages = droppedMessages;
     }
 
@@ -27,7 +27,7 @@ public final class ClusterSection implements InfoSection {
     public void write(InfoLines to) {
         to.line("cluster_enabled", state.isClusterEnabled());
         if (state.isClusterEnabled()) {
-            to.line("cluster_bus_links", links.getAsLong());
+            to.line("cluster_bus_links", busLinkCount.getAsLong());
             to.line("cluster_bus_messages_dropped", droppedMessages.getAsLong());
         }
     }

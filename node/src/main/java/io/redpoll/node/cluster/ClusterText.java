@@ -19,7 +19,7 @@ public final class ClusterText {
     /// from its sentinels, because that is how tools recognize a new node.
     ///
     /// @param output gets the text in short pieces, because the moving slots can make one line a megabyte long
-    static void nodes(SlotMap slots, NodeEntry self, Session session, Consumer<String> output) {
+    static void writeNodeLines(SlotMap slots, NodeEntry self, Session session, Consumer<String> output) {
         for (var node : isMissingFromMap(slots) ? List.of(self) : slots.nodes()) {
             output.accept(lineWithoutSlots(node, slots, session));
             var shard = slots.shardOfNode(node.getId());
@@ -27,7 +27,7 @@ public final class ClusterText {
                 shard.getSlotsList()
                         .forEach(range -> output.accept(" " + range.getFirst()
                                 + (range.getLast() == range.getFirst() ? "" : "-" + range.getLast())));
-                if (node.getId().equals(slots.self())) {
+                if (node.getId().equals(slots.ownNodeId())) {
                     writeMoves(shard, slots, output);
                 }
             }
@@ -36,16 +36,16 @@ public final class ClusterText {
     }
 
     private static boolean isMissingFromMap(SlotMap slots) {
-        return slots.node(slots.self()) == null;
+        return slots.node(slots.ownNodeId()) == null;
     }
 
     /// `id host:port@bus-port[,hostname] flags master ping pong epoch link`, which is the whole line of a replica.
     static String lineWithoutSlots(NodeEntry entry, SlotMap slots, Session session) {
-        var node = SlotMap.shownTo(session, entry);
+        var node = SlotMap.entryShownTo(session, entry);
         var shard = slots.shardOfNode(node.getId());
         boolean isMaster = isMaster(node, shard);
         var flags = new StringBuilder();
-        if (node.getId().equals(slots.self())) {
+        if (node.getId().equals(slots.ownNodeId())) {
             flags.append("myself,");
         }
         flags.append(isMaster ? "master" : "slave");
@@ -76,7 +76,7 @@ public final class ClusterText {
     /// Writes the slots that are moving, as Redis does for a node's own line only: `[7629->-target]` and
     /// `[7629-<-source]`, with the ids of the masters.
     private static void writeMoves(ShardEntry own, SlotMap slots, Consumer<String> output) {
-        for (var move : slots.map().getMovesList()) {
+        for (var move : slots.clusterMap().getMovesList()) {
             boolean isLeaving = move.getSource().equals(own.getId());
             var other = slots.shard(isLeaving ? move.getTarget() : move.getSource());
             if (other != null && (isLeaving || move.getTarget().equals(own.getId()))) {
@@ -90,14 +90,14 @@ public final class ClusterText {
     }
 
     /// Whether every slot has a master that is not failing.
-    static boolean isCovered(SlotMap slots) {
-        return slots.assignedSlots() == HashSlot.COUNT && failingSlots(slots) == 0;
+    static boolean areAllSlotsCovered(SlotMap slots) {
+        return slots.assignedSlotCount() == HashSlot.COUNT && countFailingSlots(slots) == 0;
     }
 
-    private static int failingSlots(SlotMap slots) {
+    private static int countFailingSlots(SlotMap slots) {
         int failing = 0;
         for (var shard : slots.shards()) {
-            var master = slots.master(shard);
+            var master = slots.masterOf(shard);
             if (master == null || master.getFailing()) {
                 failing += shard.getSlotsList().stream()
                         .mapToInt(range -> range.getLast() - range.getFirst() + 1)
@@ -108,22 +108,22 @@ public final class ClusterText {
     }
 
     /// The text of CLUSTER INFO.
-    public static String info(ServingState state) {
-        var map = state.slots();
-        var slots = isMissingFromMap(map) ? SlotMap.none(map.self()) : map;
-        int failing = failingSlots(slots);
+    public static String formatInfo(ServingState state) {
+        var map = state.slotMap();
+        var slots = isMissingFromMap(map) ? SlotMap.empty(map.ownNodeId()) : map;
+        int failing = countFailingSlots(slots);
         long epoch =
                 slots.shards().stream().mapToLong(ShardEntry::getEpoch).max().orElse(0);
-        var own = slots.shardOfNode(slots.self());
+        var own = slots.shardOfNode(slots.ownNodeId());
         long size = slots.shards().stream()
                 .filter(shard -> shard.getSlotsCount() > 0)
                 .count();
-        boolean isOk = state.whenDown().coverage() == ClusterDownConfig.Coverage.NO
-                ? slots.assignedSlots() > failing
-                : isCovered(slots);
-        return "cluster_state:" + (isOk && !state.is(ServingState.CUT_OFF) ? "ok" : "fail") + "\r\n"
-                + "cluster_slots_assigned:" + slots.assignedSlots() + "\r\n"
-                + "cluster_slots_ok:" + (slots.assignedSlots() - failing) + "\r\n"
+        boolean isOk = state.clusterDownConfig().coverage() == ClusterDownConfig.Coverage.NO
+                ? slots.assignedSlotCount() > failing
+                : areAllSlotsCovered(slots);
+        return "cluster_state:" + (isOk && !state.is(ServingState.LEASE_EXPIRED) ? "ok" : "fail") + "\r\n"
+                + "cluster_slots_assigned:" + slots.assignedSlotCount() + "\r\n"
+                + "cluster_slots_ok:" + (slots.assignedSlotCount() - failing) + "\r\n"
                 + "cluster_slots_pfail:0\r\n"
                 + "cluster_slots_fail:" + failing + "\r\n"
                 + "cluster_known_nodes:" + Math.max(1, slots.nodes().size()) + "\r\n"

@@ -48,39 +48,39 @@ import org.jspecify.annotations.Nullable;
 /// of proposals, which run on gRPC's threads.
 public final class ControlLink implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ControlLink.class.getName());
-    private static final long RETRY_MS = 200;
-    private static final long ANSWER_SECONDS = 10;
-    private static final long APPLY_SECONDS = 2;
+    private static final long HAND_OVER_RETRY_MS = 200;
+    private static final long REPLY_TIMEOUT_SECONDS = 10;
+    private static final long APPLY_TIMEOUT_SECONDS = 2;
 
     /// Long, because a node that does not use the map of its new cluster yet could enter a second one.
-    private static final long JOIN_SECONDS = 30;
+    private static final long JOIN_TIMEOUT_SECONDS = 30;
 
     private static final int REASON_LENGTH_MAX = 2 << 10;
-    private static final long SUCCESSION_SECONDS_MAX = 30;
-    private static final long PROPOSE_NS_MAX = TimeUnit.SECONDS.toNanos(30);
-    private static final long PROPOSE_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long REPLACEMENT_TIMEOUT_SECONDS = 30;
+    private static final long PROPOSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long PROPOSE_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final ServingState state;
-    private final List<HostAndPort> configured;
+    private final List<HostAndPort> configuredSentinels;
     private final SentinelStreams streams;
-    private final MapFile file;
-    private final SentinelHostNames names;
+    private final MapFile mapFile;
+    private final SentinelHostNames sentinelHostNames;
     private final ScheduledExecutorService executor;
     private final PendingMap nextMap;
     private final PendingMap joinedMap;
-    private final List<Consumer<SlotMap>> listeners = new CopyOnWriteArrayList<>();
+    private final List<Consumer<SlotMap>> mapListeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean isAnnouncementQueued = new AtomicBoolean();
 
     /// How this node announces itself. The host is empty until another process has told this node its address.
     private volatile NodeEntry self;
 
     /// The sentinel inside this node, if there is one.
-    private volatile @Nullable HostAndPort embedded;
+    private volatile @Nullable HostAndPort embeddedSentinelAddress;
 
-    private volatile boolean closed;
-    private volatile Predicate<ClusterUsers> canLoad = _ -> true;
-    private ClusterUsers loadableUsers = ClusterUsers.getDefaultInstance();
-    private String lastRefusal = "";
+    private volatile boolean isClosed;
+    private volatile Predicate<ClusterUsers> canLoadUsers = _ -> true;
+    private ClusterUsers lastLoadableUsers = ClusterUsers.getDefaultInstance();
+    private String lastMapRejection = "";
 
     /// @param self this node, as it announces itself
     /// @param sentinels the addresses from `cluster-sentinels`
@@ -95,14 +95,14 @@ public final class ControlLink implements AutoCloseable {
             ScheduledExecutorService executor) {
         this.state = state;
         this.self = self;
-        this.configured = List.copyOf(sentinels);
+        this.configuredSentinels = List.copyOf(sentinels);
         this.streams = new SentinelStreams(
                 new StreamOwner(),
                 sentinel -> peers.builderFor(sentinel.host(), sentinel.port()),
                 MonotonicClock.SYSTEM,
                 executor);
-        this.file = new MapFile(directory);
-        this.names = new SentinelHostNames(directory);
+        this.mapFile = new MapFile(directory);
+        this.sentinelHostNames = new SentinelHostNames(directory);
         this.executor = executor;
         this.nextMap = new PendingMap(this::applyMap, executor);
         this.joinedMap = new PendingMap(this::applyJoinedMap, executor);
@@ -110,19 +110,19 @@ public final class ControlLink implements AutoCloseable {
 
     /// Adds a listener to new maps.
     ///
-    /// @param listener called on the link's thread, after [ServingState#slots()] shows the map
-    public void onMap(Consumer<SlotMap> listener) {
-        listeners.add(listener);
+    /// @param listener called on the link's thread, after [ServingState#slotMap()] shows the map
+    public void addMapListener(Consumer<SlotMap> listener) {
+        mapListeners.add(listener);
     }
 
     /// Sets the test of whether this node could start with the users of a map.
-    public void checkUsers(Predicate<ClusterUsers> test) {
-        canLoad = test;
+    public void setUsersValidator(Predicate<ClusterUsers> validator) {
+        canLoadUsers = validator;
     }
 
     /// The map that is saved on disk; an empty one if there is none.
     public ClusterMap savedMap() throws IOException {
-        return file.read();
+        return mapFile.read();
     }
 
     /// Uses the saved map, then connects. The map of a cluster that this node has left is ignored: its sentinels
@@ -130,91 +130,92 @@ public final class ControlLink implements AutoCloseable {
     ///
     /// @throws IOException if the kept map cannot be read
     public void start() throws IOException {
-        var savedMap = file.read();
-        names.read();
+        var savedMap = mapFile.read();
+        sentinelHostNames.loadSavedNames();
         var slots = new SlotMap(savedMap, self.getId());
         if (slots.node(self.getId()) != null) {
-            state.slots(slots);
+            state.setSlotMap(slots);
         }
         if (self.getHost().isEmpty()) {
-            locate(savedMap);
+            discoverOwnHost(savedMap);
         }
         executor.execute(() -> {
-            listeners.forEach(listener -> listener.accept(state.slots()));
+            mapListeners.forEach(listener -> listener.accept(state.slotMap()));
             streams.connectIfNeeded();
         });
     }
 
     /// Finds the address by which the other nodes reach this machine. If none of their names can be resolved, as while
     /// their containers are down, the node keeps the address that it had before.
-    private void locate(ClusterMap savedMap) {
+    private void discoverOwnHost(ClusterMap savedMap) {
         long beganNs = System.nanoTime();
         for (var node : savedMap.getNodesList()) {
             boolean isInTime = System.nanoTime() - beganNs < HostLookups.SEARCH_NS_MAX;
             if (isInTime && !node.getId().equals(self.getId()) && HostAndPort.isValid(node.getHost(), node.getPort())) {
                 try {
-                    located(NodeAnnouncement.addressTowards(new HostAndPort(node.getHost(), node.getPort())));
+                    setOwnHostIfUnknown(
+                            NodeAnnouncement.localAddressTowards(new HostAndPort(node.getHost(), node.getPort())));
                     return;
                 } catch (IOException unknownName) {
                     // The next name may be known.
                 }
             }
         }
-        var former = state.slots().node(self.getId());
+        var former = state.slotMap().node(self.getId());
         if (former != null) {
-            located(former.getHost());
+            setOwnHostIfUnknown(former.getHost());
         }
     }
 
     /// Sets the host at which other nodes reach this node. Changes nothing if the configuration sets it.
-    synchronized void located(String host) {
+    synchronized void setOwnHostIfUnknown(String host) {
         if (self.getHost().isEmpty() && HostAndPort.isValid(host, 0)) {
             self = self.toBuilder().setHost(host).build();
         }
     }
 
     /// Tells the sentinels what has changed about this node.
-    public synchronized void announce(UnaryOperator<NodeEntry> change) {
+    public synchronized void updateAnnouncement(UnaryOperator<NodeEntry> change) {
         self = change.apply(self);
         if (!isAnnouncementQueued.getAndSet(true)) {
             executor.execute(() -> {
                 isAnnouncementQueued.set(false);
-                streams.announce();
+                streams.announceOwnNode();
             });
         }
     }
 
     /// Whether the sentinels of this node's cluster are known.
     boolean knowsSentinels() {
-        return !sentinels().isEmpty();
+        return !sentinelAddresses().isEmpty();
     }
 
     /// Whether `cluster-sentinels` names any.
     boolean hasConfiguredSentinels() {
-        return !configured.isEmpty();
+        return !configuredSentinels.isEmpty();
     }
 
     /// Connects to the sentinel inside this node.
-    void use(HostAndPort sentinel) {
-        embedded = sentinel;
-        runNow(streams::connectIfNeeded);
+    void connectToEmbeddedSentinel(HostAndPort sentinel) {
+        embeddedSentinelAddress = sentinel;
+        runOnExecutorAndWait(streams::connectIfNeeded);
     }
 
     /// The sentinel inside this node has ended.
-    void forgetEmbedded() {
-        embedded = null;
+    void forgetEmbeddedSentinel() {
+        embeddedSentinelAddress = null;
     }
 
     /// The sentinels to connect to. If they run inside nodes, `cluster-sentinels` is ignored: it names former
     /// sentinel processes, which may belong to another group by now.
-    private List<HostAndPort> sentinels() {
-        boolean isConfigured = !state.slots().hasSentinelsInNodes();
-        var all = new LinkedHashSet<>(isConfigured ? configured : List.of());
-        var own = embedded;
+    private List<HostAndPort> sentinelAddresses() {
+        boolean isConfigured = !state.slotMap().hasSentinelsInNodes();
+        var all = new LinkedHashSet<>(isConfigured ? configuredSentinels : List.of());
+        var own = embeddedSentinelAddress;
         if (own != null) {
             all.add(own);
         }
-        state.slots().map().getSentinelsList().stream()
+        state.slotMap().clusterMap().getSentinelsList().stream()
                 .flatMap(SentinelAddresses::of)
                 .forEach(all::add);
         return new ArrayList<>(all);
@@ -222,21 +223,21 @@ public final class ControlLink implements AutoCloseable {
 
     /// The addresses to try for a sentinel that was last known at this address: see [SentinelHostNames].
     List<HostAndPort> candidateAddresses(HostAndPort sentinel) {
-        return names.candidateAddresses(sentinel);
+        return sentinelHostNames.candidateAddresses(sentinel);
     }
 
     /// Whether this node is in a cluster: its map has this node, and is not a draft.
-    public boolean isMember() {
-        var slots = state.slots();
+    public boolean isInCluster() {
+        var slots = state.slotMap();
         return slots.version() > 0 && slots.node(self.getId()) != null;
     }
 
     private void applyMap(ClusterMap map) {
-        if (map.getVersion() <= state.slots().version() || !isUsable(map)) {
+        if (map.getVersion() <= state.slotMap().version() || !isUsable(map)) {
             return;
         }
         try {
-            save(map);
+            saveMap(map);
         } catch (IOException e) {
             // The new map is used anyway: with the old one, this node would serve slots that belong to other
             // shards by now.
@@ -245,32 +246,32 @@ public final class ControlLink implements AutoCloseable {
                     "Cannot save cluster map version " + map.getVersion() + ". It is used until a restart",
                     e);
         }
-        var former = state.slots().node(self.getId());
-        use(map);
+        var former = state.slotMap().node(self.getId());
+        installMap(map);
         LOG.log(Level.FINE, "Using cluster map version {0}", map.getVersion());
-        var own = state.slots().node(self.getId());
+        var own = state.slotMap().node(self.getId());
         if (own != null) {
-            located(own.getHost());
-            if (former != null && !own.equals(former) && isOutdated(own)) {
-                streams.announce();
+            setOwnHostIfUnknown(own.getHost());
+            if (former != null && !own.equals(former) && isOwnEntryOutdated(own)) {
+                streams.announceOwnNode();
             }
         }
         streams.connectIfNeeded();
     }
 
     private boolean isUsable(ClusterMap map) {
-        var refusal = refusalOf(map);
-        if (!refusal.isEmpty() && !refusal.equals(lastRefusal)) {
+        var refusal = reasonToRejectMap(map);
+        if (!refusal.isEmpty() && !refusal.equals(lastMapRejection)) {
             LOG.warning("Cannot use cluster map version " + map.getVersion() + ": " + refusal);
         }
-        lastRefusal = refusal;
+        lastMapRejection = refusal;
         return refusal.isEmpty();
     }
 
     /// Returns an empty string if this node can use the map.
-    private String refusalOf(ClusterMap map) {
+    private String reasonToRejectMap(ClusterMap map) {
         // A node that ran one of this cluster's sentinels may run one of another cluster by now.
-        if (isMember() && state.slots().hasSentinelsInNodes() && isOfAnotherCluster(map)) {
+        if (isInCluster() && state.slotMap().hasSentinelsInNodes() && isOfAnotherCluster(map)) {
             return "it belongs to another cluster";
         }
         try {
@@ -282,40 +283,40 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// If the new users cannot be loaded, the file keeps the former ones, as the running node does.
-    private void save(ClusterMap map) throws IOException {
-        if (map.getUsers().equals(loadableUsers) || canLoad.test(map.getUsers())) {
-            loadableUsers = map.getUsers();
-            file.write(map);
+    private void saveMap(ClusterMap map) throws IOException {
+        if (map.getUsers().equals(lastLoadableUsers) || canLoadUsers.test(map.getUsers())) {
+            lastLoadableUsers = map.getUsers();
+            mapFile.write(map);
         } else {
-            file.write(map.toBuilder().setUsers(file.read().getUsers()).build());
+            mapFile.write(map.toBuilder().setUsers(mapFile.read().getUsers()).build());
         }
     }
 
     /// Whether the map has another entry for this process than it announces. Of two sentinels, the slower one may
     /// commit an announcement after the next one. An entry with another address may be that of a copy of this node.
-    private boolean isOutdated(NodeEntry own) {
+    private boolean isOwnEntryOutdated(NodeEntry own) {
         var announced = self;
         return own.getHost().equals(announced.getHost())
                 && own.getPort() == announced.getPort()
                 && !own.toBuilder().setFailing(false).build().equals(announced);
     }
 
-    private void use(ClusterMap map) {
+    private void installMap(ClusterMap map) {
         var slots = new SlotMap(map, self.getId());
-        state.slots(slots);
-        names.learn(map);
-        listeners.forEach(listener -> listener.accept(slots));
+        state.setSlotMap(slots);
+        sentinelHostNames.lookUpNewAddresses(map);
+        mapListeners.forEach(listener -> listener.accept(slots));
     }
 
     /// Saves and uses a draft map. A draft has version 0 and contains only this node, with the slots that were assigned
     /// to it before it joined a cluster. Returns when the map is in use.
     ///
     /// @throws IOException if the draft cannot be saved
-    void applyDraft(ClusterMap draft) throws IOException {
-        file.write(draft);
-        runNow(() -> {
+    void applyDraftMap(ClusterMap draft) throws IOException {
+        mapFile.write(draft);
+        runOnExecutorAndWait(() -> {
             streams.disconnect();
-            use(draft);
+            installMap(draft);
             streams.connectIfNeeded();
         });
     }
@@ -323,54 +324,55 @@ public final class ControlLink implements AutoCloseable {
     /// Forgets a draft.
     ///
     /// @throws IOException if the saved map cannot be replaced
-    public void forgetDraft() throws IOException {
-        applyDraft(ClusterMap.getDefaultInstance());
+    public void forgetDraftMap() throws IOException {
+        applyDraftMap(ClusterMap.getDefaultInstance());
     }
 
     /// Runs a task on the link's thread and returns when it is done. Must not be called on that thread.
-    private void runNow(Runnable task) {
+    private void runOnExecutorAndWait(Runnable task) {
         CompletableFuture.runAsync(task, executor).join();
     }
 
     /// Uses a map that did not come over this link. Returns when all listeners have been called.
-    public void applyNow(ClusterMap map) {
-        offerAndWait(nextMap, map, APPLY_SECONDS);
+    public void applyMapAndWait(ClusterMap map) {
+        offerAndWait(nextMap, map, APPLY_TIMEOUT_SECONDS);
     }
 
     /// Uses the map of a cluster that this node has just joined. The map and the sentinels of a previous cluster are
     /// forgotten, even if that map has a higher version.
-    void join(ClusterMap map) {
-        offerAndWait(joinedMap, map, JOIN_SECONDS);
+    void joinCluster(ClusterMap map) {
+        offerAndWait(joinedMap, map, JOIN_TIMEOUT_SECONDS);
     }
 
     private void applyJoinedMap(ClusterMap map) {
-        var own = state.slots();
-        if (!isMember()
-                && (isOfAnotherCluster(map) || (map.getVersion() <= own.version() && !needsOwnSentinel(own.map())))) {
+        var own = state.slotMap();
+        if (!isInCluster()
+                && (isOfAnotherCluster(map)
+                        || (map.getVersion() <= own.version() && !needsOwnSentinel(own.clusterMap())))) {
             streams.disconnect();
-            use(ClusterMap.getDefaultInstance());
+            installMap(ClusterMap.getDefaultInstance());
         }
         applyMap(map);
     }
 
     /// Whether the cluster of this map depends on the sentinel inside this node.
     boolean needsOwnSentinel(ClusterMap map) {
-        return map.getNodesCount() > 0 && SentinelHosting.isListed(map, self);
+        return map.getNodesCount() > 0 && SentinelHosting.isListedAsSentinel(map, self);
     }
 
     /// Whether the given map and this node's map both have nodes, but none in common.
     boolean isOfAnotherCluster(ClusterMap map) {
-        var slots = state.slots();
+        var slots = state.slotMap();
         return slots.version() > 0
-                && slots.map().getNodesCount() > 0
+                && slots.clusterMap().getNodesCount() > 0
                 && map.getNodesCount() > 0
                 && map.getNodesList().stream().allMatch(node -> slots.node(node.getId()) == null);
     }
 
-    private void offerAndWait(PendingMap pending, ClusterMap map, long seconds) {
+    private void offerAndWait(PendingMap pending, ClusterMap map, long timeoutSeconds) {
         long version = map.getVersion(); // so that a waiting thread does not keep the map
         try {
-            pending.offer(map).get(seconds, TimeUnit.SECONDS);
+            pending.offer(map).get(timeoutSeconds, TimeUnit.SECONDS);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } catch (TimeoutException slow) {
@@ -380,8 +382,8 @@ public final class ControlLink implements AutoCloseable {
                             + " until then. The disk or the processor is overloaded",
                     new Object[] {
                         Long.toString(version),
-                        Long.toString(seconds),
-                        Long.toString(state.slots().version())
+                        Long.toString(timeoutSeconds),
+                        Long.toString(state.slotMap().version())
                     });
         } catch (RejectedExecutionException ending) {
             // The node is shutting down and needs no map.
@@ -389,7 +391,7 @@ public final class ControlLink implements AutoCloseable {
             LOG.log(
                     Level.SEVERE,
                     "Cannot apply cluster map version " + version + ": this node still uses version "
-                            + state.slots().version() + ". The node will apply the next version instead",
+                            + state.slotMap().version() + ". The node will apply the next version instead",
                     e.getCause());
         }
     }
@@ -399,32 +401,32 @@ public final class ControlLink implements AutoCloseable {
     ///
     /// @return null on success, otherwise the reason to keep this node running
     public @Nullable String awaitSentinelReplacement() throws InterruptedException {
-        var succeeded = new CompletableFuture<@Nullable Void>();
+        var replaced = new CompletableFuture<@Nullable Void>();
         Consumer<SlotMap> listener = slots -> {
-            if (!needsOwnSentinel(slots.map())) {
-                succeeded.complete(null);
+            if (!needsOwnSentinel(slots.clusterMap())) {
+                replaced.complete(null);
             }
         };
-        listeners.add(listener);
+        mapListeners.add(listener);
         try {
-            listener.accept(state.slots());
-            succeeded.get(SUCCESSION_SECONDS_MAX, TimeUnit.SECONDS);
+            listener.accept(state.slotMap());
+            replaced.get(REPLACEMENT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             return null;
         } catch (TimeoutException | ExecutionException noSuccessor) {
             return "The node has left the cluster, but still runs one of its sentinels. Do not stop it until its log"
                     + " says: This node has stopped its sentinel. If that cluster is gone, stop this node and delete"
                     + " its directory 'sentinel'";
         } finally {
-            listeners.remove(listener);
+            mapListeners.remove(listener);
         }
     }
 
     /// Asks the sentinels for a change of the map.
     public CompletableFuture<ProposalReply> propose(Proposal proposal) {
         var answer = new CompletableFuture<ProposalReply>();
-        call(
+        callSentinel(
                 answer,
-                stub -> stub.withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                stub -> stub.withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .propose(proposal, new Answer<>(answer)));
         return answer.thenCompose(this::applyMapOf);
     }
@@ -437,7 +439,7 @@ public final class ControlLink implements AutoCloseable {
                 .setReason(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
         boolean hasMap = reply.hasMap();
         var taken = nextMap.offer(reply.getMap());
-        return taken.thenApplyAsync(_ -> (hasMap ? outcome.setMap(slots().map()) : outcome).build(), executor);
+        return taken.thenApplyAsync(_ -> (hasMap ? outcome.setMap(slotMap().clusterMap()) : outcome).build(), executor);
     }
 
     /// Like [#propose(Proposal)], but waits for the reply. Retries while the sentinels elect their leader or are slow,
@@ -451,20 +453,20 @@ public final class ControlLink implements AutoCloseable {
             try {
                 return propose(proposal).join();
             } catch (CompletionException unanswered) {
-                if (closed || Context.current().isCancelled() || System.nanoTime() - beganNs > PROPOSE_NS_MAX) {
+                if (isClosed || Context.current().isCancelled() || System.nanoTime() - beganNs > PROPOSE_TIMEOUT_NS) {
                     return ProposalReply.newBuilder()
                             .setReason("the sentinels do not answer: " + PeerErrors.describe(unanswered))
                             .build();
                 }
-                LockSupport.parkNanos(PROPOSE_PAUSE_NS);
+                LockSupport.parkNanos(PROPOSE_RETRY_NS);
             }
         }
     }
 
     /// Which sentinel has refused the login or the certificate of this node, and why; empty if a sentinel has sent the
     /// map since then.
-    public String refusal() {
-        return streams.refusal();
+    public String connectionRefusal() {
+        return streams.connectionRefusal();
     }
 
     /// Asks the sentinels to hand a shard over to another master. If a sentinel cannot be reached, tries the next
@@ -473,18 +475,19 @@ public final class ControlLink implements AutoCloseable {
     /// @param request must name the new master, so that it takes effect only once even if two sentinels receive it
     public CompletableFuture<HandOverReply> handOver(HandOverRequest request) {
         var answer = new CompletableFuture<HandOverReply>();
-        askForHandOver(request, Deadline.after(ANSWER_SECONDS, TimeUnit.SECONDS), answer);
+        askForHandOver(request, Deadline.after(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS), answer);
         return answer;
     }
 
     private void askForHandOver(HandOverRequest request, Deadline deadline, CompletableFuture<HandOverReply> answer) {
         var asked = new CompletableFuture<HandOverReply>();
-        call(asked, stub -> stub.withDeadline(deadline).handOver(request, new Answer<>(asked)));
+        callSentinel(asked, stub -> stub.withDeadline(deadline).handOver(request, new Answer<>(asked)));
         asked.whenComplete((reply, failure) -> {
             if (failure == null) {
                 answer.complete(reply);
-            } else if (Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE && !closed) {
-                executor.schedule(() -> askForHandOver(request, deadline, answer), RETRY_MS, TimeUnit.MILLISECONDS);
+            } else if (Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE && !isClosed) {
+                executor.schedule(
+                        () -> askForHandOver(request, deadline, answer), HAND_OVER_RETRY_MS, TimeUnit.MILLISECONDS);
             } else {
                 answer.completeExceptionally(failure);
             }
@@ -493,19 +496,19 @@ public final class ControlLink implements AutoCloseable {
 
     /// Sends a request to a sentinel, or fails `answer` if there is none. Without a connection, the request first
     /// waits for the link's thread, which may be about to connect, for example right after the start.
-    private void call(CompletableFuture<?> answer, Consumer<ControlGrpc.ControlStub> request) {
+    private void callSentinel(CompletableFuture<?> answer, Consumer<ControlGrpc.ControlStub> request) {
         Runnable send = () -> {
-            var channel = streams.channel();
+            var channel = streams.channelForRequest();
             if (channel != null) {
                 request.accept(ControlGrpc.newStub(channel));
             } else if (knowsSentinels()) {
                 answer.completeExceptionally(
-                        Status.UNAVAILABLE.withCause(streams.failure()).asRuntimeException());
+                        Status.UNAVAILABLE.withCause(streams.lastFailure()).asRuntimeException());
             } else {
                 answer.completeExceptionally(new IOException("no sentinel is known: set cluster-sentinels"));
             }
         };
-        if (streams.channel() != null || closed) {
+        if (streams.channelForRequest() != null || isClosed) {
             send.run();
         } else {
             executor.execute(send);
@@ -513,8 +516,8 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// The newest map that this node has.
-    SlotMap slots() {
-        return state.slots();
+    SlotMap slotMap() {
+        return state.slotMap();
     }
 
     /// This node, as it announces itself.
@@ -524,7 +527,7 @@ public final class ControlLink implements AutoCloseable {
 
     @Override
     public void close() {
-        closed = true;
+        isClosed = true;
         streams.close();
     }
 
@@ -536,29 +539,29 @@ public final class ControlLink implements AutoCloseable {
 
         @Override
         public ClusterMap map() {
-            return state.slots().map();
+            return state.slotMap().clusterMap();
         }
 
         @Override
-        public boolean isMember() {
-            return ControlLink.this.isMember();
+        public boolean isInCluster() {
+            return ControlLink.this.isInCluster();
         }
 
         @Override
-        public List<HostAndPort> sentinels() {
-            return ControlLink.this.sentinels();
+        public List<HostAndPort> sentinelAddresses() {
+            return ControlLink.this.sentinelAddresses();
         }
 
         /// The host names of the sentinels' machines. If the sentinels run inside nodes, each round also tries one
         /// node of the cluster, which may run a sentinel that this node does not know yet.
         @Override
-        public List<HostAndPort> fallbacks(int round) {
-            var slots = state.slots();
+        public List<HostAndPort> fallbackAddresses(int round) {
+            var slots = state.slotMap();
             var all = new ArrayList<HostAndPort>();
-            slots.map().getSentinelsList().stream()
+            slots.clusterMap().getSentinelsList().stream()
                     .flatMap(SentinelAddresses::of)
                     .forEach(sentinel -> all.addAll(candidateAddresses(sentinel)));
-            all.removeAll(sentinels());
+            all.removeAll(sentinelAddresses());
             var nodes = slots.nodes();
             if (slots.hasSentinelsInNodes() && !nodes.isEmpty()) {
                 SentinelAddresses.of(nodes.get(Math.floorMod(round, nodes.size())))
@@ -568,7 +571,7 @@ public final class ControlLink implements AutoCloseable {
         }
 
         @Override
-        public void received(ClusterMap map) {
+        public void onMapReceived(ClusterMap map) {
             applyMap(map);
         }
     }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /// The new owner of a slot may get the cluster map a moment later than this node. Until then it would redirect clients
 /// back here. So at first this node redirects with ASK instead of MOVED, because the new owner serves a client after
 /// ASK with either map. A slot that moved at once is redirected with MOVED, because some clients fail if ASK names a
-/// node that they do not know: see [ServingState#awaitsTransfer()].
+/// node that they do not know: see [ServingState#isAwaitingTransferredSlots()].
 ///
 /// Tools send CLUSTER FORGET to every node, but here the first one already removes the node from the shared map. The
 /// other nodes remember the removed node so that they can reply with OK.
@@ -22,30 +22,30 @@ final class Departures {
     static final long MAP_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// As in Redis, which bans a node for this long after CLUSTER FORGET.
-    private static final long NODE_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long NODE_RETENTION_NS = TimeUnit.SECONDS.toNanos(60);
 
-    private static final int NODES_MAX = 1024;
+    private static final int REMEMBERED_NODES_MAX = 1024;
 
     /// For each slot, when it moved away; 0 if it has not.
     private volatile @Nullable AtomicLongArray slotLeftAtNs;
 
     private final Map<String, Long> nodeLeftAtNs = new ConcurrentHashMap<>();
 
-    void note(SlotMap before, SlotMap now) {
+    void recordDepartures(SlotMap before, SlotMap after) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (before.stateOf(slot) == SlotState.MIGRATING && now.stateOf(slot) == SlotState.MOVED_AWAY) {
-                times().set(slot, System.nanoTime() | 1);
+            if (before.stateOf(slot) == SlotState.MIGRATING && after.stateOf(slot) == SlotState.MOVED_AWAY) {
+                slotTimesOrCreate().set(slot, System.nanoTime() | 1);
             }
         }
-        nodeLeftAtNs.values().removeIf(leftAtNs -> System.nanoTime() - leftAtNs > NODE_NS);
+        nodeLeftAtNs.values().removeIf(leftAtNs -> System.nanoTime() - leftAtNs > NODE_RETENTION_NS);
         before.nodes().stream()
                 .map(NodeEntry::getId)
-                .filter(id -> now.node(id) == null)
-                .limit(NODES_MAX - (long) nodeLeftAtNs.size())
+                .filter(id -> after.node(id) == null)
+                .limit(REMEMBERED_NODES_MAX - (long) nodeLeftAtNs.size())
                 .forEach(id -> nodeLeftAtNs.put(id, System.nanoTime()));
     }
 
-    private AtomicLongArray times() {
+    private AtomicLongArray slotTimesOrCreate() {
         var times = slotLeftAtNs;
         if (times == null) {
             times = new AtomicLongArray(HashSlot.COUNT);
@@ -54,13 +54,13 @@ final class Departures {
         return times;
     }
 
-    boolean isRecent(int slot) {
+    boolean hasSlotRecentlyLeft(int slot) {
         var times = slotLeftAtNs;
         return times != null && times.get(slot) != 0 && System.nanoTime() - times.get(slot) < MAP_DELAY_NS_MAX;
     }
 
-    boolean isRecent(String node) {
-        var leftAtNs = nodeLeftAtNs.get(node);
-        return leftAtNs != null && System.nanoTime() - leftAtNs < NODE_NS;
+    boolean hasNodeRecentlyLeft(String nodeId) {
+        var leftAtNs = nodeLeftAtNs.get(nodeId);
+        return leftAtNs != null && System.nanoTime() - leftAtNs < NODE_RETENTION_NS;
     }
 }

@@ -15,10 +15,10 @@ import java.util.logging.Logger;
 final class DissolveCall implements StreamObserver<DissolveRequest> {
     private static final Logger LOG = Logger.getLogger(DissolveCall.class.getName());
 
-    private final ControlLink control;
-    private final SentinelHosting hosting;
-    private final MembershipLock membership;
-    private final ClusterMeetService.OwnShard shard;
+    private final ControlLink controlLink;
+    private final SentinelHosting sentinelHosting;
+    private final MembershipLock membershipLock;
+    private final ClusterMeetService.OwnShard ownShard;
     private final StreamObserver<DissolveReply> replies;
 
     private int nextStep;
@@ -27,15 +27,15 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
     private boolean hasEnded;
 
     DissolveCall(
-            ControlLink control,
-            SentinelHosting hosting,
-            MembershipLock membership,
-            ClusterMeetService.OwnShard shard,
+            ControlLink controlLink,
+            SentinelHosting sentinelHosting,
+            MembershipLock membershipLock,
+            ClusterMeetService.OwnShard ownShard,
             StreamObserver<DissolveReply> replies) {
-        this.control = control;
-        this.hosting = hosting;
-        this.membership = membership;
-        this.shard = shard;
+        this.controlLink = controlLink;
+        this.sentinelHosting = sentinelHosting;
+        this.membershipLock = membershipLock;
+        this.ownShard = ownShard;
         this.replies = replies;
     }
 
@@ -46,13 +46,13 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
         }
         try {
             if (request.getStepValue() != nextStep++) {
-                throw refusal("expects another step");
+                throw refusalError("expects another step");
             }
             switch (request.getStep()) {
-                case LOCK -> lock(request.getMapChecksum());
+                case LOCK -> lockMembership(request.getMapChecksum());
                 case STOP_SENTINEL -> stopSentinel();
-                case LEAVE -> leave();
-                case UNRECOGNIZED -> throw refusal("does not know the step");
+                case LEAVE -> leaveCluster();
+                case UNRECOGNIZED -> throw refusalError("does not know the step");
             }
             replies.onNext(DissolveReply.getDefaultInstance());
         } catch (StatusRuntimeException refused) {
@@ -60,54 +60,56 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
             replies.onError(refused);
         } catch (IOException | InterruptedException e) {
             end();
-            replies.onError(refusal("cannot leave its cluster: " + PeerErrors.describe(e)));
+            replies.onError(refusalError("cannot leave its cluster: " + PeerErrors.describe(e)));
         }
     }
 
-    private void lock(int mapChecksum) throws InterruptedException {
-        membership.lock();
+    private void lockMembership(int mapChecksum) throws InterruptedException {
+        membershipLock.lock();
         isLocked = true;
-        if (MapChanges.checksum(control.slots().map()) != mapChecksum) {
-            throw MembershipLock.tryAgain("the nodes have different cluster maps");
+        if (MapChanges.checksum(controlLink.slotMap().clusterMap()) != mapChecksum) {
+            throw MembershipLock.retryableError("the nodes have different cluster maps");
         }
-        requireUnused();
+        requireUnusedCluster();
         // An election sends the map to the new master, where it could arrive after the last step.
-        if (!hosting.isGroupComplete() || !shard.isMaster().getAsBoolean()) {
-            throw MembershipLock.tryAgain("a cluster is still starting its sentinels or electing its masters");
+        if (!sentinelHosting.isGroupComplete() || !ownShard.isMaster().getAsBoolean()) {
+            throw MembershipLock.retryableError("a cluster is still starting its sentinels or electing its masters");
         }
     }
 
     private void stopSentinel() {
         isSentinelSuspended = true;
-        hosting.suspend();
-        requireUnused(); // the lock does not stop clients
+        sentinelHosting.suspendSentinel();
+        requireUnusedCluster(); // the lock does not stop clients
     }
 
     /// The draft has the same shard and slots, so a key that was written since the last check stays available.
-    private void leave() throws IOException {
+    private void leaveCluster() throws IOException {
         var own = Objects.requireNonNull(
-                control.slots().shardOfNode(control.self().getId()));
-        control.applyDraft(ClusterMeetService.draft(control.self(), own.getId(), own.getSlotsList()));
+                controlLink.slotMap().shardOfNode(controlLink.self().getId()));
+        controlLink.applyDraftMap(
+                ClusterMeetService.createDraftMap(controlLink.self(), own.getId(), own.getSlotsList()));
         isSentinelSuspended = false;
-        hosting.deleteUnlessRunning();
+        sentinelHosting.deleteLogUnlessRunning();
         LOG.info("This node has left its empty cluster, because CLUSTER MEET merges it into another one");
     }
 
-    private void requireUnused() {
-        if (shard.hasKeys().getAsBoolean()) {
-            throw refusal("has keys");
+    private void requireUnusedCluster() {
+        if (ownShard.hasKeys().getAsBoolean()) {
+            throw refusalError("has keys");
         }
-        if (control.hasConfiguredSentinels()) {
-            throw refusal("has the directive cluster-sentinels");
+        if (controlLink.hasConfiguredSentinels()) {
+            throw refusalError("has the directive cluster-sentinels");
         }
-        if (!control.isMember() || !ClusterDissolution.isAllowed(control.slots().map())) {
-            throw refusal("is not in an unused cluster");
+        if (!controlLink.isInCluster()
+                || !ClusterDissolution.canDissolve(controlLink.slotMap().clusterMap())) {
+            throw refusalError("is not in an unused cluster");
         }
     }
 
-    private StatusRuntimeException refusal(String reason) {
+    private StatusRuntimeException refusalError(String reason) {
         return Status.FAILED_PRECONDITION
-                .withDescription("node " + control.self().getId() + " " + reason)
+                .withDescription("node " + controlLink.self().getId() + " " + reason)
                 .asRuntimeException();
     }
 
@@ -131,10 +133,10 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
         }
         hasEnded = true;
         if (isSentinelSuspended) {
-            hosting.resume(control.slots().map());
+            sentinelHosting.resumeSentinel(controlLink.slotMap().clusterMap());
         }
         if (isLocked) {
-            membership.unlock();
+            membershipLock.unlock();
         }
     }
 }

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 /// implementation with [java.util.ServiceLoader].
 public interface EmbeddedSentinel extends AutoCloseable {
     /// The size of the smallest group that keeps its majority if one member fails.
-    int FAULT_TOLERANT_COUNT = 3;
+    int FAULT_TOLERANT_GROUP_SIZE = 3;
 
     /// Creates embedded sentinels. The class needs a constructor without parameters.
     interface Provider {
@@ -26,7 +26,7 @@ public interface EmbeddedSentinel extends AutoCloseable {
         ///
         /// @throws java.net.SocketTimeoutException if it has no data, and the others do not accept it in time
         /// @throws IOException if the directory cannot be used
-        EmbeddedSentinel start(Site site) throws IOException, InterruptedException;
+        EmbeddedSentinel start(Site settings) throws IOException, InterruptedException;
     }
 
     /// The settings that a node passes to its sentinel.
@@ -34,44 +34,44 @@ public interface EmbeddedSentinel extends AutoCloseable {
     /// @param id the id of the node, which is the sentinel's id, too
     /// @param directory a directory that only the sentinel uses
     /// @param address the node's announced address
-    /// @param others returns the other sentinels of the group that this one joins or belongs to; none for a new
-    ///     group
-    /// @param leaving the sentinels that this one replaces, although they may still answer
+    /// @param otherSentinels returns the other sentinels of the group that this one joins or belongs to; none for
+    ///     a new group
+    /// @param replacedSentinels the sentinels that this one replaces, although they may still answer
     /// @param server the node's gRPC server, on which the sentinel offers its services
     /// @param tls the TLS context for connections to the nodes' client ports
     record Site(
             String id,
             Path directory,
             HostAndPort address,
-            Supplier<List<HostAndPort>> others,
-            List<HostAndPort> leaving,
+            Supplier<List<HostAndPort>> otherSentinels,
+            List<HostAndPort> replacedSentinels,
             PeerServer server,
             PeerChannels peers,
             TlsContext tls) {
         public Site {
-            leaving = List.copyOf(leaving);
+            replacedSentinels = List.copyOf(replacedSentinels);
         }
     }
 
     /// How many sentinels a cluster with this number of nodes runs.
-    static int wanted(int nodes) {
-        if (nodes < FAULT_TOLERANT_COUNT) {
+    static int sentinelCountFor(int nodeCount) {
+        if (nodeCount < FAULT_TOLERANT_GROUP_SIZE) {
             return 1;
         }
-        return nodes < 7 ? FAULT_TOLERANT_COUNT : 5;
+        return nodeCount < 7 ? FAULT_TOLERANT_GROUP_SIZE : 5;
     }
 
     /// Whether more sentinels must join before the group survives the loss of any one node. False if the cluster has
     /// sentinel processes, or too few nodes for such a group. The map lists a sentinel only once it votes.
     static boolean isGroupForming(ClusterMap map) {
-        return map.getNodesCount() >= FAULT_TOLERANT_COUNT
+        return map.getNodesCount() >= FAULT_TOLERANT_GROUP_SIZE
                 && map.getSentinelsCount() > 0
-                && map.getSentinelsCount() < FAULT_TOLERANT_COUNT
+                && map.getSentinelsCount() < FAULT_TOLERANT_GROUP_SIZE
                 && map.getSentinelsList().stream().allMatch(SentinelEntry::getInNode);
     }
 
     /// Makes another sentinel the Raft leader if this one leads. May take some seconds.
-    void resign();
+    void transferLeadership();
 
     /// Whether the group has accepted this sentinel since it started, and has removed it again. Does not block.
     boolean wasRemoved();

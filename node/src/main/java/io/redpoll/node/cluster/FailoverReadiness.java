@@ -26,10 +26,10 @@ public final class FailoverReadiness {
 
     /// How long to wait for a master that has keys or does not answer. Copying its data may take much longer than a
     /// client waits for a reply.
-    private static final Duration COPY_WAIT_MAX = Duration.ofSeconds(2);
+    private static final Duration DATA_SYNC_WAIT_MAX = Duration.ofSeconds(2);
 
-    private static final long STATUS_SECONDS_MAX = 5;
-    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long STATUS_TIMEOUT_SECONDS = 5;
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final ServingState state;
     private final TemporaryChannels channels;
@@ -50,42 +50,42 @@ public final class FailoverReadiness {
     /// @return null on success, otherwise the error for the client
     @Nullable
     String awaitSentinels() {
-        if (await(WAIT_MAX, () -> !expectsSentinels(state.slots().map()))) {
+        if (await(WAIT_MAX, () -> !expectsMoreSentinels(state.slotMap().clusterMap()))) {
             return null;
         }
         return "The node has joined, but a failover may be impossible: after " + WAIT_MAX.toSeconds()
                 + " s, fewer than three nodes run a sentinel. The logs of the nodes say why";
     }
 
-    private static boolean expectsSentinels(ClusterMap map) {
+    private static boolean expectsMoreSentinels(ClusterMap map) {
         long healthyNodes =
                 map.getNodesList().stream().filter(node -> !node.getFailing()).count();
-        return EmbeddedSentinel.isGroupForming(map) && healthyNodes >= EmbeddedSentinel.FAULT_TOLERANT_COUNT;
+        return EmbeddedSentinel.isGroupForming(map) && healthyNodes >= EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE;
     }
 
     /// Waits until this node could replace its new master. A timeout is no error, because replication goes on.
     void awaitSync(String masterId) {
-        var master = state.slots().node(masterId);
+        var master = state.slotMap().node(masterId);
         if (master != null && !master.getFailing()) {
-            await(isEmpty(master) ? WAIT_MAX : COPY_WAIT_MAX, () -> !isCatchingUp(masterId));
+            await(hasNoKeys(master) ? WAIT_MAX : DATA_SYNC_WAIT_MAX, () -> !isCatchingUp(masterId));
         }
     }
 
     /// Whether this node is a replica of that master, and has no copy of its data or does not vote yet.
     private boolean isCatchingUp(String masterId) {
-        var slots = state.slots();
-        var shard = slots.shardOfNode(slots.self());
+        var slots = state.slotMap();
+        var shard = slots.shardOfNode(slots.ownNodeId());
         return shard != null
                 && shard.getMaster().equals(masterId)
-                && (!isSyncedWith.test(masterId) || shard.getJoiningList().contains(slots.self()));
+                && (!isSyncedWith.test(masterId) || shard.getJoiningList().contains(slots.ownNodeId()));
     }
 
-    private boolean isEmpty(NodeEntry node) {
+    private boolean hasNoKeys(NodeEntry node) {
         try {
             var status = channels.call(
                     node,
                     channel -> ShardGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(STATUS_SECONDS_MAX, TimeUnit.SECONDS)
+                            .withDeadlineAfter(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                             .status(StatusRequest.getDefaultInstance()));
             return status.getKeys() == 0;
         } catch (StatusRuntimeException unanswered) {
@@ -100,7 +100,7 @@ public final class FailoverReadiness {
             if (clock.nowNs() - beganNs > timeout.toNanos()) {
                 return false;
             }
-            clock.parkNs(this, POLL_NS);
+            clock.parkNs(this, POLL_INTERVAL_NS);
         }
         return true;
     }

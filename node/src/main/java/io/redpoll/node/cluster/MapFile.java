@@ -9,12 +9,12 @@ import java.nio.file.Path;
 
 /// The last cluster map that a node was sent, kept in its directory, so that it can serve while no sentinel answers.
 final class MapFile {
-    private static final String NAME = "cluster.map";
+    private static final String FILE_NAME = "cluster.map";
 
     private final Path file;
 
     MapFile(Path directory) {
-        file = directory.resolve(NAME);
+        file = directory.resolve(FILE_NAME);
     }
 
     /// The map, an empty one if there is none.

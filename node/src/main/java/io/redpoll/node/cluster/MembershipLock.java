@@ -25,7 +25,7 @@ final class MembershipLock {
 
     private void lockWithin(int seconds) throws InterruptedException {
         if (!permit.tryAcquire(seconds, TimeUnit.SECONDS)) {
-            throw tryAgain("a node is busy with another CLUSTER MEET");
+            throw retryableError("a node is busy with another CLUSTER MEET");
         }
     }
 
@@ -33,7 +33,7 @@ final class MembershipLock {
         permit.release();
     }
 
-    static StatusRuntimeException tryAgain(String reason) {
+    static StatusRuntimeException retryableError(String reason) {
         return Status.ABORTED.withDescription(reason + ", try again").asRuntimeException();
     }
 }

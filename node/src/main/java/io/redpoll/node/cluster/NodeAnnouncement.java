@@ -18,7 +18,7 @@ import java.util.Set;
 
 /// Computes the entry that a node announces about itself, mainly the address at which others reach it.
 public final class NodeAnnouncement {
-    private static final Set<String> WILDCARDS = Set.of("0.0.0.0", "::");
+    private static final Set<String> WILDCARD_ADDRESSES = Set.of("0.0.0.0", "::");
 
     private NodeAnnouncement() {}
 
@@ -41,7 +41,7 @@ public final class NodeAnnouncement {
         String host = clustered ? cluster.announceHost() : replication.announceHost();
         var entry = NodeEntry.newBuilder()
                 .setId(id)
-                .setHost(host.isEmpty() ? host(server, cluster, directory) : host)
+                .setHost(host.isEmpty() ? defaultHost(server, cluster, directory) : host)
                 .setPort(port != 0 ? port : clustered && server.port() != 0 ? server.port() : server.peerPort())
                 .setTlsPort(tlsPort != 0 ? tlsPort : server.tlsPort())
                 .setBusPort(clustered ? cluster.announceBusPort() : 0)
@@ -76,15 +76,15 @@ public final class NodeAnnouncement {
                 .build();
     }
 
-    private static String host(ServerConfig server, ClusterConfig cluster, Path directory) throws IOException {
+    private static String defaultHost(ServerConfig server, ClusterConfig cluster, Path directory) throws IOException {
         var bound = BindAddresses.reachableHosts(server.bind()).getFirst();
-        if (!WILDCARDS.contains(bound)) {
+        if (!WILDCARD_ADDRESSES.contains(bound)) {
             return bound;
         }
         IOException unknown = null;
         for (var sentinel : cluster.sentinels()) {
             try {
-                return addressTowards(sentinel);
+                return localAddressTowards(sentinel);
             } catch (IOException e) {
                 unknown = e; // the name of a container is gone while it is down
             }
@@ -99,7 +99,7 @@ public final class NodeAnnouncement {
 
     /// The local address from which this machine reaches `other`. This only consults the routing table, because
     /// connecting a datagram socket sends nothing.
-    public static String addressTowards(HostAndPort other) throws IOException {
+    public static String localAddressTowards(HostAndPort other) throws IOException {
         try (var socket = new DatagramSocket()) {
             var address = HostLookups.KNOWN_HOSTS.resolve(other.host()).getFirst();
             socket.connect(new InetSocketAddress(address, other.port()));

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 final class PendingMap {
     private final Consumer<ClusterMap> consumer;
     private final Executor executor;
-    private ClusterMap newest = ClusterMap.getDefaultInstance();
+    private ClusterMap newestMap = ClusterMap.getDefaultInstance();
 
     /// Null while no map waits.
-    private @Nullable CompletableFuture<?> task;
+    private @Nullable CompletableFuture<?> pendingTask;
 
     PendingMap(Consumer<ClusterMap> consumer, Executor executor) {
         this.consumer = consumer;
@@ -22,19 +22,19 @@ final class PendingMap {
 
     /// The result completes when the consumer has processed this map or a newer one.
     synchronized CompletableFuture<?> offer(ClusterMap map) {
-        if (map.getVersion() >= newest.getVersion()) {
-            newest = map;
+        if (map.getVersion() >= newestMap.getVersion()) {
+            newestMap = map;
         }
-        if (task == null) {
-            task = CompletableFuture.runAsync(() -> consumer.accept(remove()), executor);
+        if (pendingTask == null) {
+            pendingTask = CompletableFuture.runAsync(() -> consumer.accept(takeNewestMap()), executor);
         }
-        return task;
+        return pendingTask;
     }
 
-    private synchronized ClusterMap remove() {
-        var map = newest;
-        newest = ClusterMap.getDefaultInstance();
-        task = null;
+    private synchronized ClusterMap takeNewestMap() {
+        var map = newestMap;
+        newestMap = ClusterMap.getDefaultInstance();
+        pendingTask = null;
         return map;
     }
 }

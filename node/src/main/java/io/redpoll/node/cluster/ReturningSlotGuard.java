@@ -24,50 +24,54 @@ import org.jspecify.annotations.Nullable;
 /// All calls may wait for other processes.
 public final class ReturningSlotGuard {
     /// The timeout is long because a slot may have millions of keys to delete.
-    private static final int ANSWER_SECONDS_MAX = 60;
+    private static final int REPLY_TIMEOUT_SECONDS = 60;
 
     private static final int DATABASE = 0;
 
     private final ServingState state;
     private final TemporaryChannels channels;
     private final Keyspace keyspace;
-    private final IntFunction<@Nullable String> deleteHere;
+    private final IntFunction<@Nullable String> deleteLocalCopies;
 
-    /// @param deleteHere deletes the old copies that this node has in a slot; returns the reason if it fails
+    /// @param deleteLocalCopies deletes the old copies that this node has in a slot; returns the reason if it
+    ///     fails
     public ReturningSlotGuard(
-            ServingState state, PeerChannels peers, Keyspace keyspace, IntFunction<@Nullable String> deleteHere) {
+            ServingState state,
+            PeerChannels peers,
+            Keyspace keyspace,
+            IntFunction<@Nullable String> deleteLocalCopies) {
         this.state = state;
         this.channels = new TemporaryChannels(peers);
         this.keyspace = keyspace;
-        this.deleteHere = deleteHere;
+        this.deleteLocalCopies = deleteLocalCopies;
     }
 
     /// Deletes old copies at the master of a shard that will get a slot.
     ///
-    /// @param target id of the master
+    /// @param masterId id of the master
     /// @return null on success, otherwise the reason of the failure
     @Nullable
-    String deleteCopies(int slot, String target) {
-        var slots = state.slots();
-        if (target.equals(slots.self())) {
-            return slots.stateOf(slot) == SlotState.MOVED_AWAY ? deleteHere.apply(slot) : null;
+    String deleteOldCopies(int slot, String masterId) {
+        var slots = state.slotMap();
+        if (masterId.equals(slots.ownNodeId())) {
+            return slots.stateOf(slot) == SlotState.MOVED_AWAY ? deleteLocalCopies.apply(slot) : null;
         }
-        var shard = slots.shardOfNode(target);
-        var master = slots.node(target);
+        var shard = slots.shardOfNode(masterId);
+        var master = slots.node(masterId);
         if (shard == null
                 || master == null
                 || !SlotRanges.of(shard.getMovedAwayList()).get(slot)) {
             return null;
         }
-        return ask(master, slot);
+        return requestDeletion(master, slot);
     }
 
-    private @Nullable String ask(NodeEntry master, int slot) {
+    private @Nullable String requestDeletion(NodeEntry master, int slot) {
         try {
             var refusal = channels.call(
                             master,
                             channel -> SlotReceiverGrpc.newBlockingStub(channel)
-                                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                                    .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                                     .deleteCopies(DeleteCopiesRequest.newBuilder()
                                             .setSlot(slot)
                                             .build()))
@@ -85,7 +89,7 @@ public final class ReturningSlotGuard {
 
     /// Whether this node has keys in a slot that are neither old copies nor copies from an unfinished atomic migration.
     boolean hasCurrentKeys(int slot) {
-        var slots = state.slots();
+        var slots = state.slotMap();
         return slots.stateOf(slot) != SlotState.MOVED_AWAY
                 && slots.stateOf(slot) != SlotState.IMPORTING_ATOMICALLY
                 && keyspace.size(DATABASE, slot) > 0;
@@ -93,17 +97,17 @@ public final class ReturningSlotGuard {
 
     /// Deletes all old copies that this node has.
     ///
-    /// @param otherKeys the error message to return if other keys remain
+    /// @param otherKeysError the error message to return if other keys remain
     /// @return null if the node is empty now, otherwise an error message
-    public @Nullable String deleteAllHere(String otherKeys) {
+    public @Nullable String deleteAllLocalCopies(String otherKeysError) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (state.slots().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0) {
-                var failure = deleteHere.apply(slot);
+            if (state.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0) {
+                var failure = deleteLocalCopies.apply(slot);
                 if (failure != null) {
                     return failure;
                 }
             }
         }
-        return keyspace.size(DATABASE) == 0 ? null : otherKeys;
+        return keyspace.size(DATABASE) == 0 ? null : otherKeysError;
     }
 }

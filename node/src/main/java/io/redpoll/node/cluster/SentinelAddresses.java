@@ -11,15 +11,15 @@ final class SentinelAddresses {
     private SentinelAddresses() {}
 
     static Stream<HostAndPort> of(SentinelEntry sentinel) {
-        return ifValid(sentinel.getHost(), sentinel.getPort());
+        return addressIfValid(sentinel.getHost(), sentinel.getPort());
     }
 
     /// The address that a sentinel inside this node has, or would have.
     static Stream<HostAndPort> of(NodeEntry node) {
-        return ifValid(node.getHost(), node.getPeerPort());
+        return addressIfValid(node.getHost(), node.getPeerPort());
     }
 
-    private static Stream<HostAndPort> ifValid(String host, int port) {
+    private static Stream<HostAndPort> addressIfValid(String host, int port) {
         return HostAndPort.isValid(host, port) ? Stream.of(new HostAndPort(host, port)) : Stream.empty();
     }
 }

@@ -28,23 +28,23 @@ import java.util.stream.Collectors;
 /// names. They are kept in the file `cluster.names`, with an address and its name in each line. Safe for any thread.
 final class SentinelHostNames {
     private static final Logger LOG = Logger.getLogger(SentinelHostNames.class.getName());
-    private static final String FILE = "cluster.names";
+    private static final String FILE_NAME = "cluster.names";
 
     private final Path file;
     private final AtomicReference<Map<String, String>> nameOfAddress = new AtomicReference<>(Map.of());
 
     /// The addresses that were last looked up in DNS.
-    private final AtomicReference<Set<String>> lastLookedUp = new AtomicReference<>(Set.of());
+    private final AtomicReference<Set<String>> lastLookedUpAddresses = new AtomicReference<>(Set.of());
 
     /// Whether a thread waits for its turn to look up addresses.
-    private final AtomicBoolean isQueued = new AtomicBoolean();
+    private final AtomicBoolean isLookupQueued = new AtomicBoolean();
 
     SentinelHostNames(Path directory) {
-        file = directory.resolve(FILE);
+        file = directory.resolve(FILE_NAME);
     }
 
     /// Reads the names that were saved before a restart.
-    void read() throws IOException {
+    void loadSavedNames() throws IOException {
         if (Files.exists(file)) {
             nameOfAddress.set(Files.readAllLines(file).stream()
                     .map(line -> line.split(" ", 2))
@@ -54,21 +54,23 @@ final class SentinelHostNames {
     }
 
     /// Asks DNS for the names of addresses that are new in the map. Returns at once.
-    void learn(ClusterMap map) {
+    void lookUpNewAddresses(ClusterMap map) {
         var addresses = map.getSentinelsList().stream()
                 .map(SentinelEntry::getHost)
                 .filter(host -> NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host))
                 .collect(Collectors.toSet());
-        if (!addresses.isEmpty() && !addresses.equals(lastLookedUp.getAndSet(addresses)) && !isQueued.getAndSet(true)) {
-            Thread.ofVirtual().name("machine names").start(this::lookUp);
+        if (!addresses.isEmpty()
+                && !addresses.equals(lastLookedUpAddresses.getAndSet(addresses))
+                && !isLookupQueued.getAndSet(true)) {
+            Thread.ofVirtual().name("machine names").start(this::lookUpAndSaveNames);
         }
     }
 
-    private synchronized void lookUp() {
-        isQueued.set(false);
+    private synchronized void lookUpAndSaveNames() {
+        isLookupQueued.set(false);
         var names = new TreeMap<String, String>();
-        for (var address : lastLookedUp.get()) {
-            var name = name(address);
+        for (var address : lastLookedUpAddresses.get()) {
+            var name = reverseLookUp(address);
             if (!name.equals(address)) {
                 names.put(address, name);
             }
@@ -88,7 +90,7 @@ final class SentinelHostNames {
     }
 
     /// The host name of an address by reverse DNS lookup; the address itself if no name resolves back to it.
-    private static String name(String address) {
+    private static String reverseLookUp(String address) {
         try {
             return InetAddress.getByName(address).getCanonicalHostName();
         } catch (UnknownHostException impossible) {

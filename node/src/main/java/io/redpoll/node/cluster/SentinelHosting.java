@@ -36,27 +36,27 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A cluster runs one sentinel if it has one or two nodes, five if it has seven or more, and otherwise three. Each node
 /// decides from the cluster map whether it has to run a sentinel. A sentinel is replaced if its node has been down for
-/// [#ABSENCE_NS], or has left the cluster. In the second case it keeps running until it has been replaced.
+/// [#REPLACE_AFTER_DOWN_NS], or has left the cluster. In the second case it keeps running until it has been replaced.
 public final class SentinelHosting implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SentinelHosting.class.getName());
 
     /// Longer than a restart takes.
-    private static final long ABSENCE_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long REPLACE_AFTER_DOWN_NS = TimeUnit.SECONDS.toNanos(60);
 
     /// How long a node that has to start a sentinel may be down before the next node starts one instead.
-    private static final long CANDIDATE_ABSENCE_NS = TimeUnit.SECONDS.toNanos(20);
+    private static final long CANDIDATE_DOWN_NS_MAX = TimeUnit.SECONDS.toNanos(20);
 
-    private static final int ANSWER_MS_MAX = 1_000;
+    private static final int REPLY_TIMEOUT_MS = 1_000;
 
     /// A forged map can list hundreds of silent addresses, and the caller may hold this object's monitor.
     private static final int ASKED_ADDRESSES_MAX = 20;
 
-    private static final long CHECK_MS = 1_000;
-    private static final long RETRY_MS = 10_000;
+    private static final long CHECK_INTERVAL_MS = 1_000;
+    private static final long JOIN_RETRY_MS = 10_000;
     private static final int THREADS_MAX = 4;
 
-    private final ControlLink control;
-    private final Path directory;
+    private final ControlLink controlLink;
+    private final Path sentinelDirectory;
     private final PeerServer server;
     private final PeerChannels peers;
     private final TlsContext tls;
@@ -65,29 +65,29 @@ public final class SentinelHosting implements AutoCloseable {
     private final Map<String, Long> failingSinceNs = new HashMap<>();
 
     /// One permit for each thread that starts or stops the sentinel.
-    private final Semaphore threads = new Semaphore(THREADS_MAX);
+    private final Semaphore threadPermits = new Semaphore(THREADS_MAX);
 
-    /// The map of the last call of [#resume(ClusterMap)], while a thread works on it or on an earlier one.
+    /// The map of the last call of [#resumeSentinel(ClusterMap)], while a thread works on it or on an earlier one.
     private final AtomicReference<@Nullable ClusterMap> mapToResume = new AtomicReference<>();
 
-    /// Whether another call of [#mapChanged] is scheduled. Used only by the map's thread.
+    /// Whether another call of [#onMapChanged] is scheduled. Used only by the map's thread.
     private boolean isCheckScheduled;
 
     private volatile @Nullable EmbeddedSentinel sentinel;
 
     /// The ids of the nodes that have to start a sentinel. Used only by the map's thread.
-    private List<String> candidates = List.of();
+    private List<String> candidateIds = List.of();
 
     /// Whether this node has begun to run a sentinel that the map does not list yet. Used only by the map's
     /// thread.
-    private boolean isJoining;
+    private boolean isJoiningGroup;
 
     /// Whether the map has listed the sentinel of this node since it was started. Used only by the map's
     /// thread.
-    private boolean wasListed;
+    private boolean wasListedInMap;
 
     /// The thread that is starting the sentinel. It may wait long for other machines, so [#close()] interrupts it.
-    private volatile @Nullable Thread starting;
+    private volatile @Nullable Thread startingThread;
 
     private volatile boolean isClosed;
 
@@ -95,15 +95,15 @@ public final class SentinelHosting implements AutoCloseable {
     /// @param tls the TLS context for connections to the nodes' client ports
     /// @param executor the executor that runs the listeners of the cluster map
     public SentinelHosting(
-            ControlLink control,
+            ControlLink controlLink,
             Path dataDirectory,
             PeerServer server,
             PeerChannels peers,
             TlsContext tls,
             MonotonicClock clock,
             ScheduledExecutorService executor) {
-        this.control = control;
-        this.directory = dataDirectory.resolve("sentinel");
+        this.controlLink = controlLink;
+        this.sentinelDirectory = dataDirectory.resolve("sentinel");
         this.server = server;
         this.peers = peers;
         this.tls = tls;
@@ -113,42 +113,44 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Starts the sentinel that this node had before, unless it was replaced meanwhile. Returns at once.
     ///
-    /// @param kept the last map that this node was sent
-    void resume(ClusterMap kept) {
-        if (Files.exists(directory) && mapToResume.getAndSet(kept) == null) {
-            Thread.ofVirtual().name("embedded sentinel").start(this::resumeLatest);
+    /// @param savedMap the last map that this node was sent
+    void resumeSentinel(ClusterMap savedMap) {
+        if (Files.exists(sentinelDirectory) && mapToResume.getAndSet(savedMap) == null) {
+            Thread.ofVirtual().name("embedded sentinel").start(this::resumeWithLatestMap);
         }
     }
 
-    private void resumeLatest() {
+    private void resumeWithLatestMap() {
         var kept = Objects.requireNonNull(mapToResume.get());
         try {
-            resumeNow(kept);
+            resumeWithRetries(kept);
         } finally {
             if (!mapToResume.compareAndSet(kept, null)) {
-                Thread.ofVirtual().name("embedded sentinel").start(this::resumeLatest);
+                Thread.ofVirtual().name("embedded sentinel").start(this::resumeWithLatestMap);
             }
         }
     }
 
-    /// Like [#resume(ClusterMap)], for a node that has left its cluster: only if the sentinels in the remaining nodes
-    /// are no majority, and so cannot replace this one.
-    void resumeIfNeeded(ClusterMap kept) throws IOException {
-        deleteFormerState(kept);
-        long remaining = kept.getNodesList().stream()
-                .filter(node -> !node.getFailing() && isListed(kept, node))
+    /// Like [#resumeSentinel(ClusterMap)], for a node that has left its cluster: only if the sentinels in the
+    /// remaining nodes are no majority, and so cannot replace this one.
+    void resumeIfNeeded(ClusterMap savedMap) throws IOException {
+        deleteFormerRaftLog(savedMap);
+        long remaining = savedMap.getNodesList().stream()
+                .filter(node -> !node.getFailing() && isListedAsSentinel(savedMap, node))
                 .count();
-        if (kept.getVersion() > 0 && 2 * remaining <= kept.getSentinelsCount() && Files.exists(directory)) {
-            control.applyNow(kept);
-            resume(kept);
+        if (savedMap.getVersion() > 0
+                && 2 * remaining <= savedMap.getSentinelsCount()
+                && Files.exists(sentinelDirectory)) {
+            controlLink.applyMapAndWait(savedMap);
+            resumeSentinel(savedMap);
         }
     }
 
-    private void resumeNow(ClusterMap kept) {
+    private void resumeWithRetries(ClusterMap savedMap) {
         try {
-            var map = kept;
-            while (!tryResume(newest(map)) && !isClosed) {
-                var current = control.slots().map();
+            var map = savedMap;
+            while (!tryResume(fetchNewestMap(map)) && !isClosed) {
+                var current = controlLink.slotMap().clusterMap();
                 map = current.getVersion() > map.getVersion() ? current : map;
             }
         } catch (IOException e) {
@@ -160,12 +162,12 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Returns false if the sentinel has no data and its group is not available yet.
     private boolean tryResume(ClusterMap map) throws IOException, InterruptedException {
-        if (!isListed(map, control.self())) {
-            deleteUnlessRunning();
+        if (!isListedAsSentinel(map, controlLink.self())) {
+            deleteLogUnlessRunning();
             return true;
         }
         try {
-            start(others(map));
+            startSentinel(otherSentinelAddresses(map));
             return true;
         } catch (SocketTimeoutException noGroup) {
             return false;
@@ -175,21 +177,21 @@ public final class SentinelHosting implements AutoCloseable {
     /// Deletes the Raft log that remains from a former cluster, so that this node does not start that group again.
     ///
     /// @param map of the cluster that this node has left or is joining; the log stays if that still needs it
-    void deleteFormerState(ClusterMap map) throws IOException {
-        boolean isNeeded = map.getVersion() == 0 || control.needsOwnSentinel(map);
-        if (!isNeeded && !control.isMember() && starting == null) {
-            deleteUnlessRunning();
+    void deleteFormerRaftLog(ClusterMap map) throws IOException {
+        boolean isNeeded = map.getVersion() == 0 || controlLink.needsOwnSentinel(map);
+        if (!isNeeded && !controlLink.isInCluster() && startingThread == null) {
+            deleteLogUnlessRunning();
         }
     }
 
     /// A newer map may have made this node start a sentinel meanwhile.
-    synchronized void deleteUnlessRunning() throws IOException {
-        if (sentinel == null && Files.exists(directory)) {
-            delete(directory);
+    synchronized void deleteLogUnlessRunning() throws IOException {
+        if (sentinel == null && Files.exists(sentinelDirectory)) {
+            deleteRecursively(sentinelDirectory);
         }
     }
 
-    private static void delete(Path directory) throws IOException {
+    private static void deleteRecursively(Path directory) throws IOException {
         List<Path> deepestFirst;
         try (var files = Files.walk(directory)) {
             deepestFirst = files.sorted(Comparator.reverseOrder()).toList();
@@ -200,16 +202,18 @@ public final class SentinelHosting implements AutoCloseable {
     }
 
     /// The newest of the given map and the maps of the other sentinels. This node may have been down for a long time.
-    private ClusterMap newest(ClusterMap kept) {
-        var newest = kept;
-        for (var other : others(kept).stream().limit(ASKED_ADDRESSES_MAX).toList()) {
+    private ClusterMap fetchNewestMap(ClusterMap knownMap) {
+        var newest = knownMap;
+        for (var other : otherSentinelAddresses(knownMap).stream()
+                .limit(ASKED_ADDRESSES_MAX)
+                .toList()) {
             var channel = peers.builderFor(other.host(), other.port()).build();
             try {
                 var theirs = ControlGrpc.newBlockingStub(channel)
-                        .withDeadlineAfter(ANSWER_MS_MAX, TimeUnit.MILLISECONDS)
+                        .withDeadlineAfter(REPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
                         .getMap(GetMapRequest.getDefaultInstance());
                 if (theirs.getVersion() > newest.getVersion()
-                        && !(control.isMember() && control.isOfAnotherCluster(theirs))) {
+                        && !(controlLink.isInCluster() && controlLink.isOfAnotherCluster(theirs))) {
                     MapCheck.checkAndEstimateBytes(theirs);
                     newest = theirs;
                 }
@@ -222,17 +226,18 @@ public final class SentinelHosting implements AutoCloseable {
         return newest;
     }
 
-    static boolean isListed(ClusterMap map, NodeEntry node) {
+    static boolean isListedAsSentinel(ClusterMap map, NodeEntry node) {
         return map.getSentinelsList().stream().anyMatch(entry -> entry.getId().equals(node.getId()));
     }
 
     /// All addresses that the other sentinels may have. This includes the addresses of their nodes, because after an
     /// address change the map updates the node's entry before the sentinel's.
-    private List<HostAndPort> others(ClusterMap map) {
+    private List<HostAndPort> otherSentinelAddresses(ClusterMap map) {
         return map.getSentinelsList().stream()
-                .filter(entry -> !entry.getId().equals(control.self().getId()))
+                .filter(entry -> !entry.getId().equals(controlLink.self().getId()))
                 .flatMap(entry -> Stream.concat(
-                        SentinelAddresses.of(entry).flatMap(address -> control.candidateAddresses(address).stream()),
+                        SentinelAddresses.of(entry)
+                                .flatMap(address -> controlLink.candidateAddresses(address).stream()),
                         map.getNodesList().stream()
                                 .filter(node ->
                                         entry.getInNode() && node.getId().equals(entry.getId()))
@@ -243,21 +248,21 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Starts the first sentinel of a new group, unless this node knows sentinels. After CLUSTER RESET, the former
     /// sentinel takes a few seconds to stop. This method waits for that, because it cannot serve a new cluster.
-    synchronized void startFirstIfNeeded() throws IOException, InterruptedException {
-        if (!control.knowsSentinels()) {
+    synchronized void startFirstSentinelIfNeeded() throws IOException, InterruptedException {
+        if (!controlLink.knowsSentinels()) {
             setFormerLogAside();
-            start(List.of());
+            startSentinel(List.of());
         }
     }
 
     /// A log that was not resumed belongs to a cluster that this node has left, and would revive that group.
     private void setFormerLogAside() throws IOException {
-        if (sentinel == null && Files.isDirectory(directory)) {
-            var aside = directory.resolveSibling("sentinel.former");
+        if (sentinel == null && Files.isDirectory(sentinelDirectory)) {
+            var aside = sentinelDirectory.resolveSibling("sentinel.former");
             if (Files.exists(aside)) {
-                delete(aside);
+                deleteRecursively(aside);
             }
-            Files.move(directory, aside);
+            Files.move(sentinelDirectory, aside);
             LOG.log(Level.INFO, "Starting a new cluster. The former Raft log was moved to {0}", aside);
         }
     }
@@ -265,41 +270,43 @@ public final class SentinelHosting implements AutoCloseable {
     /// Starts a sentinel in this node. Returns when it answers.
     ///
     /// @param others the other sentinels of the group to join; empty for a new group
-    void start(List<HostAndPort> others) throws IOException, InterruptedException {
-        start(others, List.of());
+    void startSentinel(List<HostAndPort> others) throws IOException, InterruptedException {
+        startSentinel(others, List.of());
     }
 
-    private synchronized void start(List<HostAndPort> others, List<HostAndPort> leaving)
+    private synchronized void startSentinel(List<HostAndPort> others, List<HostAndPort> replacedSentinels)
             throws IOException, InterruptedException {
         if (Context.current().isCancelled()) {
             throw new IOException("the caller has left during an earlier start");
         }
-        starting = Thread.currentThread();
+        startingThread = Thread.currentThread();
         try {
             if (sentinel == null && !isClosed) {
-                startNow(others, leaving);
+                createSentinel(others, replacedSentinels);
             }
         } finally {
-            starting = null;
+            startingThread = null;
         }
     }
 
-    private void startNow(List<HostAndPort> others, List<HostAndPort> leaving)
+    private void createSentinel(List<HostAndPort> others, List<HostAndPort> replacedSentinels)
             throws IOException, InterruptedException {
         var provider = ServiceLoader.load(EmbeddedSentinel.Provider.class)
                 .findFirst()
                 .orElseThrow(() -> new IOException("no sentinel is known: set cluster-sentinels"));
-        var address = SentinelAddresses.of(control.self())
+        var address = SentinelAddresses.of(controlLink.self())
                 .findFirst()
                 .orElseThrow(() -> new IOException("this node does not know its own address yet"));
         var site = new EmbeddedSentinel.Site(
-                control.self().getId(),
-                directory,
+                controlLink.self().getId(),
+                sentinelDirectory,
                 address,
-                () -> Stream.concat(others.stream(), others(control.slots().map()).stream())
+                () -> Stream.concat(
+                                others.stream(),
+                                otherSentinelAddresses(controlLink.slotMap().clusterMap()).stream())
                         .distinct()
                         .toList(),
-                leaving,
+                replacedSentinels,
                 server,
                 peers,
                 tls);
@@ -308,75 +315,76 @@ public final class SentinelHosting implements AutoCloseable {
         } catch (RuntimeException e) { // so that callers try again, whatever the other sentinels have replied
             throw new IOException(ErrorText.of(e), e);
         }
-        control.use(address);
+        controlLink.connectToEmbeddedSentinel(address);
     }
 
     /// Starts a sentinel if the cluster has too few and this node is next in the map's order. Called by the map's
     /// thread.
-    void mapChanged(SlotMap slots) {
-        var map = slots.map();
-        if (isListed(map, control.self())) {
-            isJoining = false;
+    void onMapChanged(SlotMap slots) {
+        var map = slots.clusterMap();
+        if (isListedAsSentinel(map, controlLink.self())) {
+            isJoiningGroup = false;
             // If another sentinel gets this one's former address, the map drops this one until it has its new address.
             // So an entry counts only if it has the current address.
-            var ownIfKnown = SentinelAddresses.of(control.self()).toList();
-            wasListed |= map.getSentinelsList().stream()
+            var ownIfKnown = SentinelAddresses.of(controlLink.self()).toList();
+            wasListedInMap |= map.getSentinelsList().stream()
                     .flatMap(SentinelAddresses::of)
                     .anyMatch(ownIfKnown::contains);
-        } else if (wasListed) {
-            wasListed = (starting != null || sentinel != null) && !tryStartThread(this::end);
-        } else if (isJoining) {
+        } else if (wasListedInMap) {
+            wasListedInMap =
+                    (startingThread != null || sentinel != null) && !tryStartThread(this::stopReplacedSentinel);
+        } else if (isJoiningGroup) {
             var running = sentinel;
             if (running != null && running.wasRemoved()) {
-                tryStartThread(this::endJoining);
+                tryStartThread(this::stopSentinelIfRemoved);
             }
             scheduleCheck();
         }
         // New sentinels send a map before they have added themselves to it. A node cannot join a group that it does not
         // know, and would start a second one.
-        if (!slots.hasSentinelsInNodes() || isListed(map, control.self())) {
-            candidates = List.of(); // a turn must not carry over to this node's next cluster
+        if (!slots.hasSentinelsInNodes() || isListedAsSentinel(map, controlLink.self())) {
+            candidateIds = List.of(); // a turn must not carry over to this node's next cluster
             return;
         }
-        noteFailures(slots);
+        trackFailingNodes(slots);
         var present = map.getSentinelsList().stream()
-                .filter(entry -> slots.node(entry.getId()) != null && !isDownFor(ABSENCE_NS, entry.getId()))
+                .filter(entry -> slots.node(entry.getId()) != null && !isDownFor(REPLACE_AFTER_DOWN_NS, entry.getId()))
                 .toList();
-        int missing = Math.max(0, EmbeddedSentinel.wanted(map.getNodesCount()) - present.size());
-        var former = candidates.stream()
-                .filter(id -> !isDownFor(CANDIDATE_ABSENCE_NS, id))
+        int missing = Math.max(0, EmbeddedSentinel.sentinelCountFor(map.getNodesCount()) - present.size());
+        var former = candidateIds.stream()
+                .filter(id -> !isDownFor(CANDIDATE_DOWN_NS_MAX, id))
                 .toList();
-        var next = candidates(map, former, missing);
-        candidates = next.stream().map(NodeEntry::getId).toList();
-        boolean isTurn = next.stream().anyMatch(node -> node.getId().equals(slots.self()));
-        if (isTurn && !isJoining) {
+        var next = chooseCandidates(map, former, missing);
+        candidateIds = next.stream().map(NodeEntry::getId).toList();
+        boolean isTurn = next.stream().anyMatch(node -> node.getId().equals(slots.ownNodeId()));
+        if (isTurn && !isJoiningGroup) {
             // If the nodes of all sentinels have left the cluster, those sentinels are still the only ones that know
             // the group.
             var group = present.isEmpty() ? map.getSentinelsList() : present;
             var others = Stream.concat(
                             group.stream().flatMap(SentinelAddresses::of),
                             next.stream()
-                                    .filter(node -> !node.getId().equals(slots.self()))
+                                    .filter(node -> !node.getId().equals(slots.ownNodeId()))
                                     .flatMap(SentinelAddresses::of))
                     .toList();
             var leaving = map.getSentinelsList().stream()
                     .filter(entry -> !present.contains(entry))
                     .flatMap(SentinelAddresses::of)
                     .toList();
-            isJoining = tryStartThread(() -> join(others, leaving));
+            isJoiningGroup = tryStartThread(() -> joinGroup(others, leaving));
             scheduleCheck();
         }
     }
 
     private boolean tryStartThread(Runnable task) {
-        if (!threads.tryAcquire()) {
+        if (!threadPermits.tryAcquire()) {
             return false;
         }
         Thread.ofVirtual().name("embedded sentinel").start(() -> {
             try {
                 task.run();
             } finally {
-                threads.release();
+                threadPermits.release();
             }
         });
         return true;
@@ -385,28 +393,29 @@ public final class SentinelHosting implements AutoCloseable {
     /// The nodes that have to start the missing sentinels. A node keeps its turn while it is down for a moment, as it
     /// may be on a busy machine. Otherwise more and more nodes would start one, and make the machine even busier.
     ///
-    /// @param former the ids of the nodes that had their turn in the last map
-    static List<NodeEntry> candidates(ClusterMap map, List<String> former, int missing) {
+    /// @param formerCandidateIds the ids of the nodes that had their turn in the last map
+    static List<NodeEntry> chooseCandidates(ClusterMap map, List<String> formerCandidateIds, int missingCount) {
         var nodes = map.getNodesList();
         return Stream.concat(
-                        nodes.stream().filter(node -> former.contains(node.getId())),
-                        nodes.stream().filter(node -> !former.contains(node.getId()) && !node.getFailing()))
-                .filter(node -> !isListed(map, node))
-                .limit(missing)
+                        nodes.stream().filter(node -> formerCandidateIds.contains(node.getId())),
+                        nodes.stream().filter(node -> !formerCandidateIds.contains(node.getId()) && !node.getFailing()))
+                .filter(node -> !isListedAsSentinel(map, node))
+                .limit(missingCount)
                 .toList();
     }
 
     /// Stops the sentinel of this node. The group has replaced it and continues without it.
-    private synchronized void end() {
-        if (sentinel == null || isListed(newest(control.slots().map()), control.self())) {
+    private synchronized void stopReplacedSentinel() {
+        if (sentinel == null
+                || isListedAsSentinel(fetchNewestMap(controlLink.slotMap().clusterMap()), controlLink.self())) {
             return;
         }
-        suspend();
+        suspendSentinel();
         if (!isClosed) {
-            executor.execute(() -> isJoining = false); // a start does nothing while the former sentinel runs
+            executor.execute(() -> isJoiningGroup = false); // a start does nothing while the former sentinel runs
         }
         try {
-            delete(directory);
+            deleteRecursively(sentinelDirectory);
             LOG.log(Level.INFO, "This node has stopped its sentinel, because other sentinels have replaced it");
         } catch (IOException e) {
             LOG.log(Level.WARNING, "The data of this node''s former sentinel cannot be removed: {0}", e.getMessage());
@@ -414,19 +423,19 @@ public final class SentinelHosting implements AutoCloseable {
     }
 
     /// Stops a sentinel that the group has removed before any map listed it, so that this node can start a new one.
-    private synchronized void endJoining() {
+    private synchronized void stopSentinelIfRemoved() {
         var running = sentinel;
         if (running != null && running.wasRemoved()) {
-            end();
+            stopReplacedSentinel();
         }
     }
 
-    /// Schedules another call of [#mapChanged] until each failing node has been down for long enough.
-    private void noteFailures(SlotMap slots) {
+    /// Schedules another call of [#onMapChanged] until each failing node has been down for long enough.
+    private void trackFailingNodes(SlotMap slots) {
         failingSinceNs.keySet().removeIf(id -> !isFailing(slots, id));
-        slots.map().getSentinelsList().forEach(entry -> noteFailure(slots, entry.getId()));
-        candidates.forEach(id -> noteFailure(slots, id));
-        if (failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(ABSENCE_NS, id))) {
+        slots.clusterMap().getSentinelsList().forEach(entry -> trackIfFailing(slots, entry.getId()));
+        candidateIds.forEach(id -> trackIfFailing(slots, id));
+        if (failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(REPLACE_AFTER_DOWN_NS, id))) {
             scheduleCheck();
         }
     }
@@ -434,16 +443,16 @@ public final class SentinelHosting implements AutoCloseable {
     private void scheduleCheck() {
         if (!isCheckScheduled) {
             isCheckScheduled = true;
-            executor.schedule(this::checkAgain, CHECK_MS, TimeUnit.MILLISECONDS);
+            executor.schedule(this::checkAgain, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
         }
     }
 
     private void checkAgain() {
         isCheckScheduled = false;
-        mapChanged(control.slots());
+        onMapChanged(controlLink.slotMap());
     }
 
-    private void noteFailure(SlotMap slots, String id) {
+    private void trackIfFailing(SlotMap slots, String id) {
         if (isFailing(slots, id)) {
             failingSinceNs.putIfAbsent(id, clock.nowNs());
         }
@@ -459,16 +468,16 @@ public final class SentinelHosting implements AutoCloseable {
         return sinceNs != null && clock.nowNs() - sinceNs >= durationNs;
     }
 
-    private void join(List<HostAndPort> others, List<HostAndPort> leaving) {
+    private void joinGroup(List<HostAndPort> others, List<HostAndPort> replacedSentinels) {
         try {
-            start(others, leaving);
+            startSentinel(others, replacedSentinels);
             LOG.log(Level.INFO, "This node now runs one of the cluster''s sentinels, in addition to {0}", others);
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
                     "This node cannot run a sentinel, although the cluster needs one more: {0}",
                     e.getMessage());
-            executor.schedule(() -> isJoining = false, RETRY_MS, TimeUnit.MILLISECONDS);
+            executor.schedule(() -> isJoiningGroup = false, JOIN_RETRY_MS, TimeUnit.MILLISECONDS);
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
@@ -476,32 +485,32 @@ public final class SentinelHosting implements AutoCloseable {
 
     /// Whether no sentinel has to start or stop, as far as this node knows.
     boolean isGroupComplete() {
-        var slots = control.slots();
-        var map = slots.map();
-        return starting == null
-                && (sentinel != null) == isListed(map, control.self())
-                && map.getSentinelsCount() >= EmbeddedSentinel.wanted(map.getNodesCount())
+        var slots = controlLink.slotMap();
+        var map = slots.clusterMap();
+        return startingThread == null
+                && (sentinel != null) == isListedAsSentinel(map, controlLink.self())
+                && map.getSentinelsCount() >= EmbeddedSentinel.sentinelCountFor(map.getNodesCount())
                 && map.getSentinelsList().stream().allMatch(entry -> slots.node(entry.getId()) != null);
     }
 
-    /// Stops the sentinel, and keeps its log for [#resume(ClusterMap)].
-    synchronized void suspend() {
+    /// Stops the sentinel, and keeps its log for [#resumeSentinel(ClusterMap)].
+    synchronized void suspendSentinel() {
         closeSentinel();
-        control.forgetEmbedded();
+        controlLink.forgetEmbeddedSentinel();
     }
 
-    /// See [EmbeddedSentinel#resign()].
-    void resign() {
+    /// See [EmbeddedSentinel#transferLeadership()].
+    void transferLeadership() {
         var running = sentinel;
         if (running != null) {
-            running.resign();
+            running.transferLeadership();
         }
     }
 
     @Override
     public void close() {
         isClosed = true;
-        var waiting = starting;
+        var waiting = startingThread;
         if (waiting != null) {
             waiting.interrupt();
         }

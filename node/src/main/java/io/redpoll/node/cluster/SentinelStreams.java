@@ -47,17 +47,18 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A stream is *usable* while its sentinel has a leader and sends heartbeats. If too few are usable, the node opens
 /// another one and keeps the others, because their sentinels may only be slow. So on an overloaded machine it ends up
-/// with one connection to each sentinel, and opens no more. It closes spare streams after [#SPARE_NS] without trouble.
+/// with one connection to each sentinel, and opens no more. It closes spare streams after [#SPARE_STREAM_RETENTION_NS]
+/// without trouble.
 public final class SentinelStreams implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SentinelStreams.class.getName());
-    static final long SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(1);
-    static final long SPARE_NS = TimeUnit.SECONDS.toNanos(30);
-    private static final long CHECK_MS = 1_000;
+    static final long HEARTBEAT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
+    static final long SPARE_STREAM_RETENTION_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long CHECK_INTERVAL_MS = 1_000;
 
     /// The pause between two attempts while no sentinel has answered.
-    private static final long RETRY_MS = 200;
+    private static final long RECONNECT_DELAY_MS = 200;
 
-    private static final int CONNECT_MS_MAX = 1_000;
+    private static final int CONNECT_TIMEOUT_MS = 1_000;
     private static final long KEEP_ALIVE_SECONDS = 10;
 
     /// Each stream keeps a map, and maps can name ever new addresses.
@@ -68,10 +69,10 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// How much longer a stream may keep its event loop busy than idle. A change of a few bytes costs as much as the
     /// whole map, so the changes in a socket's buffer could take hours. A new stream begins with the newest map.
-    private static final long BUSY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long EXCESS_BUSY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// An update counts for at most this long, because the process may have been paused meanwhile.
-    private static final long UPDATE_NS_MAX = BUSY_NS_MAX / 2;
+    private static final long COUNTED_UPDATE_NS_MAX = EXCESS_BUSY_NS_MAX / 2;
 
     /// The node that the streams belong to.
     public interface Owner {
@@ -82,21 +83,21 @@ public final class SentinelStreams implements AutoCloseable {
         ClusterMap map();
 
         /// Whether the node is in a cluster.
-        boolean isMember();
+        boolean isInCluster();
 
-        List<HostAndPort> sentinels();
+        List<HostAndPort> sentinelAddresses();
 
         /// Further addresses to try if no sentinel answers.
         ///
         /// @param round increases each time that all addresses have been tried
-        List<HostAndPort> fallbacks(int round);
+        List<HostAndPort> fallbackAddresses(int round);
 
         /// Gets each map of each stream, so a map may be older than the one before.
-        void received(ClusterMap map);
+        void onMapReceived(ClusterMap map);
     }
 
     private final Owner owner;
-    private final Function<HostAndPort, NettyChannelBuilder> channels;
+    private final Function<HostAndPort, NettyChannelBuilder> newChannelBuilder;
     private final MonotonicClock clock;
     private final ScheduledExecutorService executor;
 
@@ -104,65 +105,65 @@ public final class SentinelStreams implements AutoCloseable {
     private final List<Stream> streams = new CopyOnWriteArrayList<>();
 
     /// The position of the next attempt in the list of addresses.
-    private int cursor;
+    private int nextAddressIndex;
 
-    private int round;
+    private int addressRound;
 
     /// How many attempts have failed since the node has lost its last sentinel.
-    private int failures;
+    private int failedAttempts;
 
     /// When too few streams were usable for the last time.
-    private long shortAtNs;
+    private long tooFewStreamsAtNs;
 
     private volatile @Nullable Future<?> nextCheck;
-    private volatile Throwable failure =
+    private volatile Throwable lastFailure =
             Status.UNAVAILABLE.withDescription("not connected yet").asRuntimeException();
-    private volatile String refusal = "";
+    private volatile String connectionRefusal = "";
     private volatile boolean isClosed;
 
-    /// @param channels returns a new builder for a channel to an address
+    /// @param newChannelBuilder returns a new builder for a channel to an address
     public SentinelStreams(
             Owner owner,
-            Function<HostAndPort, NettyChannelBuilder> channels,
+            Function<HostAndPort, NettyChannelBuilder> newChannelBuilder,
             MonotonicClock clock,
             ScheduledExecutorService executor) {
         this.owner = owner;
-        this.channels = channels;
+        this.newChannelBuilder = newChannelBuilder;
         this.clock = clock;
         this.executor = executor;
     }
 
     /// Opens a stream if too few are usable, or closes spare ones. Repeats itself as long as sentinels are known.
-    public void check() {
-        var sentinels = owner.sentinels();
+    public void maintainStreams() {
+        var sentinels = owner.sentinelAddresses();
         if (isClosed || (sentinels.isEmpty() && streams.isEmpty())) {
             return;
         }
-        scheduleCheck(hasAnswer() ? CHECK_MS : RETRY_MS);
+        scheduleCheck(hasAnySentinelAnswered() ? CHECK_INTERVAL_MS : RECONNECT_DELAY_MS);
         // Counted first, so that a stream that answers in between is not missed.
         long opening = streams.stream().filter(Stream::isOpening).count();
-        var usable = usable();
+        var usable = usableStreams();
         int needed = streamsNeeded();
         if (usable.size() < needed) {
-            shortAtNs = clock.nowNs();
+            tooFewStreamsAtNs = clock.nowNs();
             if (usable.size() + opening < needed) {
-                nextAddress(sentinels).ifPresent(this::open);
+                nextAddress(sentinels).ifPresent(this::openStream);
             }
         } else {
-            cursor = 0;
-            if (clock.nowNs() - shortAtNs > SPARE_NS) {
+            nextAddressIndex = 0;
+            if (clock.nowNs() - tooFewStreamsAtNs > SPARE_STREAM_RETENTION_NS) {
                 var kept = usable.subList(0, needed);
-                streams.stream().filter(stream -> !kept.contains(stream)).forEach(Stream::retire);
+                streams.stream().filter(stream -> !kept.contains(stream)).forEach(Stream::closeGracefully);
             }
         }
     }
 
     private int streamsNeeded() {
-        return owner.isMember() && owner.map().getSentinelsCount() > 1 ? 2 : 1;
+        return owner.isInCluster() && owner.map().getSentinelsCount() > 1 ? 2 : 1;
     }
 
     /// One usable stream for each sentinel, because two addresses may lead to the same one.
-    private List<Stream> usable() {
+    private List<Stream> usableStreams() {
         var ids = new HashSet<String>();
         var usable = new ArrayList<Stream>();
         for (var stream : streams) {
@@ -173,7 +174,7 @@ public final class SentinelStreams implements AutoCloseable {
         return usable;
     }
 
-    private boolean hasAnswer() {
+    private boolean hasAnySentinelAnswered() {
         return streams.stream().anyMatch(stream -> stream.hasAnswered);
     }
 
@@ -182,15 +183,15 @@ public final class SentinelStreams implements AutoCloseable {
         var open = streams.stream().map(stream -> stream.address).toList();
         var addresses = new ArrayList<>(sentinels);
         Collections.rotate(addresses, owner.self().getId().hashCode());
-        if (!hasAnswer() && !open.containsAll(sentinels)) {
-            addresses.addAll(owner.fallbacks(round));
+        if (!hasAnySentinelAnswered() && !open.containsAll(sentinels)) {
+            addresses.addAll(owner.fallbackAddresses(addressRound));
         }
         for (int i = 0; i < addresses.size(); i++) {
-            if (cursor >= addresses.size()) {
-                cursor = 0;
-                round++;
+            if (nextAddressIndex >= addresses.size()) {
+                nextAddressIndex = 0;
+                addressRound++;
             }
-            var address = addresses.get(cursor++);
+            var address = addresses.get(nextAddressIndex++);
             if (!open.contains(address)) {
                 return Optional.of(address);
             }
@@ -198,19 +199,20 @@ public final class SentinelStreams implements AutoCloseable {
         return Optional.empty();
     }
 
-    private void open(HostAndPort address) {
-        while (streams.size() >= STREAMS_MAX || mapsBytes() > MAPS_BYTES_MAX) {
+    private void openStream(HostAndPort address) {
+        while (streams.size() >= STREAMS_MAX || totalMapBytes() > MAPS_BYTES_MAX) {
             streams.stream()
                     .filter(stream -> !stream.isUsable())
                     .findFirst()
                     .orElse(streams.getLast())
-                    .retire();
+                    .closeGracefully();
         }
-        var channel = channels.apply(address)
+        var channel = newChannelBuilder
+                .apply(address)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .build();
         var map = owner.map();
         var stream = new Stream(address, channel, map);
@@ -229,14 +231,14 @@ public final class SentinelStreams implements AutoCloseable {
         }
     }
 
-    private long mapsBytes() {
+    private long totalMapBytes() {
         return streams.stream().mapToLong(stream -> stream.mapBytes).sum();
     }
 
     private void scheduleCheck(long delayMs) {
         cancelCheck();
         try {
-            nextCheck = executor.schedule(this::check, delayMs, TimeUnit.MILLISECONDS);
+            nextCheck = executor.schedule(this::maintainStreams, delayMs, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException ending) {
             // The node is shutting down.
         }
@@ -249,7 +251,7 @@ public final class SentinelStreams implements AutoCloseable {
         }
     }
 
-    private void runOnThread(Runnable task) {
+    private void runOnExecutor(Runnable task) {
         try {
             executor.execute(task);
         } catch (RejectedExecutionException ending) {
@@ -257,25 +259,25 @@ public final class SentinelStreams implements AutoCloseable {
         }
     }
 
-    private void received(Stream stream, ClusterMap map, boolean isFirst) {
+    private void onMapReceived(Stream stream, ClusterMap map, boolean isFirst) {
         if (!streams.contains(stream)) {
             return;
         }
-        failures = 0;
-        refusal = "";
-        owner.received(map);
-        offerMap(stream, map);
+        failedAttempts = 0;
+        connectionRefusal = "";
+        owner.onMapReceived(map);
+        offerMapIfSentinelHasNone(stream, map);
         if (isFirst && stream.isUsable()) {
-            check();
+            maintainStreams();
         }
     }
 
     /// Sends this node's map to a sentinel that has none, so that sentinels recover after losing their disks.
-    private void offerMap(Stream stream, ClusterMap theirs) {
-        if (stream.hasOffered || theirs.getNodesCount() > 0 || !owner.isMember()) {
+    private void offerMapIfSentinelHasNone(Stream stream, ClusterMap sentinelMap) {
+        if (stream.hasOfferedMap || sentinelMap.getNodesCount() > 0 || !owner.isInCluster()) {
             return;
         }
-        stream.hasOffered = true;
+        stream.hasOfferedMap = true;
         var own = owner.map();
         LOG.log(Level.FINE, "The sentinel at {0} has no cluster map yet; this node sends it version {1}", new Object[] {
             stream.address, Long.toString(own.getVersion())
@@ -288,24 +290,24 @@ public final class SentinelStreams implements AutoCloseable {
             return;
         }
         stream.channel.shutdownNow();
-        failure = error;
-        if (isClosed || hasAnswer()) {
+        lastFailure = error;
+        if (isClosed || hasAnySentinelAnswered()) {
             return;
         }
         if (PeerErrors.isMisconfigured(error)) {
-            refusal = stream.address + ": " + PeerErrors.describe(error);
+            connectionRefusal = stream.address + ": " + PeerErrors.describe(error);
         }
-        var sentinels = owner.sentinels();
-        if (++failures == sentinels.size()) {
+        var sentinels = owner.sentinelAddresses();
+        if (++failedAttempts == sentinels.size()) {
             LOG.log(Level.WARNING, "No sentinel of {0} sends the cluster map: {1}", new Object[] {
                 sentinels, PeerErrors.describe(error)
             });
         }
-        scheduleCheck(RETRY_MS);
+        scheduleCheck(RECONNECT_DELAY_MS);
     }
 
     /// Tells the sentinels how the node announces itself now.
-    void announce() {
+    void announceOwnNode() {
         for (var stream : streams) {
             stream.isAnnouncementDue = true;
             stream.announceIfDue();
@@ -315,41 +317,41 @@ public final class SentinelStreams implements AutoCloseable {
     /// Opens a stream at once if the node has none, or needs a second one since it has joined a cluster.
     void connectIfNeeded() {
         if (streams.size() < streamsNeeded()) {
-            check();
+            maintainStreams();
         }
     }
 
     /// The channel for a request; null if there is no stream. If none is usable, it is that of the sentinel that was
     /// heard last. Safe for any thread.
     @Nullable
-    Channel channel() {
+    Channel channelForRequest() {
         var all = List.copyOf(streams);
         return all.stream()
                 .filter(Stream::isUsable)
                 .findFirst()
                 .or(() -> all.stream()
                         .max(Comparator.<Stream, Boolean>comparing(stream -> stream.hasAnswered)
-                                .thenComparingLong(stream -> stream.heardAtNs)))
+                                .thenComparingLong(stream -> stream.lastUpdateAtNs)))
                 .map(stream -> stream.channel)
                 .orElse(null);
     }
 
     /// Why the last stream has ended. Safe for any thread.
-    Throwable failure() {
-        return failure;
+    Throwable lastFailure() {
+        return lastFailure;
     }
 
     /// Which sentinel has refused the login or the certificate of this node, and why; empty if a sentinel has answered
     /// since then. Safe for any thread.
-    String refusal() {
-        return refusal;
+    String connectionRefusal() {
+        return connectionRefusal;
     }
 
     /// Closes all streams, which may belong to a cluster that this node has left.
     void disconnect() {
         streams.forEach(stream -> stream.channel.shutdownNow());
         streams.clear();
-        cursor = 0;
+        nextAddressIndex = 0;
     }
 
     /// Safe for any thread.
@@ -364,24 +366,24 @@ public final class SentinelStreams implements AutoCloseable {
     private final class Stream implements ClientResponseObserver<Announcement, MapUpdate> {
         final HostAndPort address;
         final ManagedChannel channel;
-        boolean hasOffered;
+        boolean hasOfferedMap;
         boolean isAnnouncementDue;
         private @Nullable ClientCallStreamObserver<Announcement> call;
 
         /// The map to which the next change applies. Used only by the callbacks.
         private ClusterMap map;
 
-        /// See [#BUSY_NS_MAX]. Used only by the callbacks.
-        private long busyNs;
+        /// See [#EXCESS_BUSY_NS_MAX]. Used only by the callbacks.
+        private long excessBusyNs;
 
         /// When the last update was done. Used only by the callbacks.
-        private long handledAtNs = clock.nowNs();
+        private long updateHandledAtNs = clock.nowNs();
 
         /// The map that waits for the thread. A newer one replaces it.
-        private final AtomicReference<@Nullable ClusterMap> pending = new AtomicReference<>();
+        private final AtomicReference<@Nullable ClusterMap> pendingMap = new AtomicReference<>();
 
         /// The time of the last update, or of the start.
-        volatile long heardAtNs = clock.nowNs();
+        volatile long lastUpdateAtNs = clock.nowNs();
 
         volatile String sentinelId = "";
         volatile boolean hasAnswered;
@@ -395,11 +397,11 @@ public final class SentinelStreams implements AutoCloseable {
         }
 
         boolean isUsable() {
-            return hasLeader && clock.nowNs() - heardAtNs < SILENCE_NS_MAX;
+            return hasLeader && clock.nowNs() - lastUpdateAtNs < HEARTBEAT_TIMEOUT_NS;
         }
 
         boolean isOpening() {
-            return !hasAnswered && clock.nowNs() - heardAtNs < SILENCE_NS_MAX;
+            return !hasAnswered && clock.nowNs() - lastUpdateAtNs < HEARTBEAT_TIMEOUT_NS;
         }
 
         /// Waits while the sentinel does not read, and then sends only the newest announcement.
@@ -417,7 +419,7 @@ public final class SentinelStreams implements AutoCloseable {
         }
 
         /// Closes the stream, and the channel as soon as its requests have their replies.
-        void retire() {
+        void closeGracefully() {
             streams.remove(this);
             if (call != null) {
                 call.cancel("no longer needed", null);
@@ -428,7 +430,7 @@ public final class SentinelStreams implements AutoCloseable {
         @Override
         public void beforeStart(ClientCallStreamObserver<Announcement> beginning) {
             call = beginning;
-            beginning.setOnReadyHandler(() -> runOnThread(this::announceIfDue));
+            beginning.setOnReadyHandler(() -> runOnExecutor(this::announceIfDue));
         }
 
         /// If a change does not fit, gRPC ends the stream with that exception.
@@ -436,8 +438,8 @@ public final class SentinelStreams implements AutoCloseable {
         public void onNext(MapUpdate update) {
             boolean isFirst = !hasAnswered;
             long beganNs = clock.nowNs();
-            busyNs = Math.max(0, busyNs - (beganNs - handledAtNs));
-            if (busyNs > BUSY_NS_MAX) {
+            excessBusyNs = Math.max(0, excessBusyNs - (beganNs - updateHandledAtNs));
+            if (excessBusyNs > EXCESS_BUSY_NS_MAX) {
                 throw new IllegalStateException("the sentinel sends changes faster than this node can apply them");
             }
             if (update.hasMap()) {
@@ -448,23 +450,23 @@ public final class SentinelStreams implements AutoCloseable {
             if (isFirst) {
                 sentinelId = Ids.isValid(update.getSentinelId()) ? update.getSentinelId() : "";
             }
-            heardAtNs = beganNs;
+            lastUpdateAtNs = beganNs;
             hasLeader = update.getHasLeader();
             hasAnswered = true;
             boolean isNew = isFirst || update.hasMap() || update.hasChange();
             if (isNew) {
                 checkMap();
             }
-            handledAtNs = clock.nowNs();
-            busyNs += Math.min(UPDATE_NS_MAX, handledAtNs - beganNs);
-            if (isNew && pending.getAndSet(map) == null) {
-                runOnThread(() -> received(this, Objects.requireNonNull(pending.getAndSet(null)), isFirst));
+            updateHandledAtNs = clock.nowNs();
+            excessBusyNs += Math.min(COUNTED_UPDATE_NS_MAX, updateHandledAtNs - beganNs);
+            if (isNew && pendingMap.getAndSet(map) == null) {
+                runOnExecutor(() -> onMapReceived(this, Objects.requireNonNull(pendingMap.getAndSet(null)), isFirst));
             }
         }
 
         private void checkMap() {
             mapBytes = MapCheck.checkAndEstimateBytes(map);
-            if (mapsBytes() - mapBytes > MAPS_BYTES_MAX) {
+            if (totalMapBytes() - mapBytes > MAPS_BYTES_MAX) {
                 mapBytes = 0;
                 map = ClusterMap.getDefaultInstance();
                 throw new IllegalStateException("the heap of this node has no room for another copy of the map");
@@ -474,7 +476,7 @@ public final class SentinelStreams implements AutoCloseable {
         @Override
         public void onError(Throwable error) {
             hasLeader = false;
-            runOnThread(() -> onFailure(this, error));
+            runOnExecutor(() -> onFailure(this, error));
         }
 
         @Override

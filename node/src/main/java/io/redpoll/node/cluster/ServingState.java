@@ -25,15 +25,15 @@ public final class ServingState {
     /// This node is not the master of its shard: clients cannot write, and may be allowed to read.
     public static final int REPLICA = 1 << 1;
     /// Writes wait for a planned hand-over.
-    public static final int PAUSED = 1 << 2;
+    public static final int PAUSED_FOR_HAND_OVER = 1 << 2;
     /// A master that cannot renew its write lease: it accepts no writes, because they might be lost.
-    public static final int CUT_OFF = 1 << 3;
+    public static final int LEASE_EXPIRED = 1 << 3;
     /// In strict mode: too few replicas are connected to make a reply safe.
     public static final int NO_QUORUM = 1 << 16;
     /// This node is a replica that has lost its master.
     public static final int STALE = 1 << 4;
     /// Fewer replicas are up to date than `min-replicas-to-write` requires.
-    public static final int FEW_REPLICAS = 1 << 6;
+    public static final int TOO_FEW_REPLICAS = 1 << 6;
     /// The shard is changing its master: commands on its keys wait until the new master is known.
     public static final int BETWEEN_MASTERS = 1 << 7;
     /// Writes wait because CLIENT PAUSE said so.
@@ -43,25 +43,25 @@ public final class ServingState {
     /// A slow command is running: commands on keys that it has locked wait.
     public static final int LONG_COMMAND = 1 << 10;
     /// A script that has locked all keys has been running for too long.
-    public static final int BUSY = 1 << 11;
+    public static final int SCRIPT_BUSY = 1 << 11;
     /// The last snapshot failed, and `stop-writes-on-bgsave-error` is on.
     public static final int SAVE_FAILED = 1 << 12;
     /// Writes wait because the process is about to end.
-    public static final int ENDING = 1 << 13;
+    public static final int SHUTTING_DOWN = 1 << 13;
     /// Writes wait because the disk is too far behind with the append-only file.
     public static final int DISK_BEHIND = 1 << 14;
-    /// Commands on some slots wait while other nodes take these over: see [#freeze(List)].
+    /// Commands on some slots wait while other nodes take these over: see [#setFrozenSlots(List)].
     public static final int SLOTS_FROZEN = 1 << 15;
     /// Replaces [#SLOTS_FROZEN] if the sentinels do not say who owns the frozen slots: commands on them fail.
     public static final int SLOTS_IN_DOUBT = 1 << 20;
     /// A slot has no working master, and `cluster-require-full-coverage` is `yes`.
-    public static final int UNCOVERED = 1 << 21;
+    public static final int SLOTS_UNCOVERED = 1 << 21;
     /// Writes are refused, and no key expires or is evicted, because the disk of the append-only file is full.
     public static final int DISK_FULL = 1 << 22;
     /// All reasons for which the data must not change: no key expires or is evicted meanwhile.
-    public static final int STANDS_STILL = PAUSED | WRITES_PAUSED | ENDING | DISK_BEHIND;
+    public static final int ANY_WRITE_PAUSE = PAUSED_FOR_HAND_OVER | WRITES_PAUSED | SHUTTING_DOWN | DISK_BEHIND;
     /// Cluster mode is on: commands are routed by the slot map.
-    public static final int CLUSTER = 1 << 5;
+    public static final int CLUSTER_MODE = 1 << 5;
 
     private static final VarHandle RESTRICTIONS;
 
@@ -73,28 +73,28 @@ public final class ServingState {
         }
     }
 
-    private final boolean clusterEnabled;
+    private final boolean isClusterEnabled;
     private volatile int restrictions;
 
-    private volatile IntConsumer onLift = lifted -> {};
-    private volatile long masterPeriod;
-    private volatile SlotMap slots;
-    private List<SlotRange> frozen = List.of();
+    private volatile IntConsumer liftListener = lifted -> {};
+    private volatile long masterGeneration;
+    private volatile SlotMap slotMap;
+    private List<SlotRange> frozenSlots = List.of();
     private volatile Endpoint preferredEndpoint = Endpoint.IP;
-    private volatile ClusterDownConfig whenDown = ClusterDownConfig.DEFAULT;
+    private volatile ClusterDownConfig clusterDownConfig = ClusterDownConfig.DEFAULT;
     private final Departures departures = new Departures();
-    private volatile String master = "";
-    private volatile long confirmedAtNs = System.nanoTime() - Departures.MAP_DELAY_NS_MAX;
+    private volatile String masterAddress = "";
+    private volatile long transferConfirmedAtNs = System.nanoTime() - Departures.MAP_DELAY_NS_MAX;
 
     /// For each slot, the last move in which this node found the slot empty.
     private final Map<Integer, SlotMove> emptiedMoves = new ConcurrentHashMap<>();
 
-    /// @param self this node's id
-    public ServingState(boolean clusterEnabled, String self) {
-        this.clusterEnabled = clusterEnabled;
-        this.slots = SlotMap.none(self);
-        if (clusterEnabled) {
-            restrict(CLUSTER);
+    /// @param ownNodeId this node's id
+    public ServingState(boolean isClusterEnabled, String ownNodeId) {
+        this.isClusterEnabled = isClusterEnabled;
+        this.slotMap = SlotMap.empty(ownNodeId);
+        if (isClusterEnabled) {
+            restrict(CLUSTER_MODE);
         }
     }
 
@@ -113,103 +113,104 @@ public final class ServingState {
         RESTRICTIONS.getAndBitwiseOr(this, bits);
     }
 
-    public void lift(int bits) {
+    public void liftRestrictions(int bits) {
         int lifted = (int) RESTRICTIONS.getAndBitwiseAnd(this, ~bits) & bits;
         if (lifted != 0) {
-            onLift.accept(lifted);
+            liftListener.accept(lifted);
         }
     }
 
     /// Sets the listener that receives the restriction bits that were cleared. It runs on the thread that cleared them.
-    public void onLift(IntConsumer listener) {
-        onLift = listener;
+    public void onRestrictionsLifted(IntConsumer listener) {
+        liftListener = listener;
     }
 
     /// A number that changes each time this node becomes the master of its shard; 0 while it is not the master.
-    public long masterPeriod() {
-        return masterPeriod;
+    public long masterGeneration() {
+        return masterGeneration;
     }
 
-    public void masterPeriod(long number) {
-        masterPeriod = number;
+    public void setMasterGeneration(long number) {
+        masterGeneration = number;
     }
 
     public boolean isClusterEnabled() {
-        return clusterEnabled;
+        return isClusterEnabled;
     }
 
-    public SlotMap slots() {
-        return slots;
+    public SlotMap slotMap() {
+        return slotMap;
     }
 
     /// Replaces the map by a newer one. Frozen slots stay frozen.
-    public synchronized void slots(SlotMap newSlots) {
-        departures.note(slots, newSlots);
+    public synchronized void setSlotMap(SlotMap newSlots) {
+        departures.recordDepartures(slotMap, newSlots);
         if (!emptiedMoves.isEmpty()) {
-            emptiedMoves.values().retainAll(new HashSet<>(newSlots.map().getMovesList()));
+            emptiedMoves.values().retainAll(new HashSet<>(newSlots.clusterMap().getMovesList()));
         }
-        slots = new SlotMap(newSlots.map(), newSlots.self(), frozen, slots);
-        checkCoverage();
+        slotMap = new SlotMap(newSlots.clusterMap(), newSlots.ownNodeId(), frozenSlots, slotMap);
+        updateCoverageRestriction();
     }
 
     public synchronized void configure(ClusterDownConfig next) {
-        whenDown = next;
-        checkCoverage();
+        clusterDownConfig = next;
+        updateCoverageRestriction();
     }
 
-    public ClusterDownConfig whenDown() {
-        return whenDown;
+    public ClusterDownConfig clusterDownConfig() {
+        return clusterDownConfig;
     }
 
-    private void checkCoverage() {
-        if (whenDown.coverage() == ClusterDownConfig.Coverage.YES && !ClusterText.isCovered(slots)) {
-            restrict(UNCOVERED);
+    private void updateCoverageRestriction() {
+        if (clusterDownConfig.coverage() == ClusterDownConfig.Coverage.YES
+                && !ClusterText.areAllSlotsCovered(slotMap)) {
+            restrict(SLOTS_UNCOVERED);
         } else {
-            lift(UNCOVERED);
+            liftRestrictions(SLOTS_UNCOVERED);
         }
     }
 
     /// Holds back commands on exactly these slots, replacing the previous set. To wait for commands that are already
     /// running, lock and unlock each slot.
-    public synchronized void freeze(List<SlotRange> ranges) {
-        frozen = List.copyOf(ranges);
-        slots = new SlotMap(slots.map(), slots.self(), frozen, slots);
+    public synchronized void setFrozenSlots(List<SlotRange> ranges) {
+        frozenSlots = List.copyOf(ranges);
+        slotMap = new SlotMap(slotMap.clusterMap(), slotMap.ownNodeId(), frozenSlots, slotMap);
     }
 
     /// Whether another shard has taken the slot over from this one so recently that its nodes may not know it yet.
-    public boolean hasJustLeft(int slot) {
-        return departures.isRecent(slot);
+    public boolean hasSlotRecentlyLeft(int slot) {
+        return departures.hasSlotRecentlyLeft(slot);
     }
 
     /// Notes that this node has confirmed the keys of an atomic migration, so that it may own their slots soon.
-    public void noteConfirmedTransfer() {
-        confirmedAtNs = System.nanoTime();
+    public void recordConfirmedTransfer() {
+        transferConfirmedAtNs = System.nanoTime();
     }
 
     /// Whether commands on the slots of an atomic migration should wait for the next cluster map instead of being
     /// redirected. The source may get that map first, and send its clients here.
-    public boolean awaitsTransfer() {
-        return System.nanoTime() - confirmedAtNs < Departures.MAP_DELAY_NS_MAX;
+    public boolean isAwaitingTransferredSlots() {
+        return System.nanoTime() - transferConfirmedAtNs < Departures.MAP_DELAY_NS_MAX;
     }
 
     /// Notes that a moving slot has no keys left, so that its owner may change at any moment. The slot's lock is held.
-    void noteEmptied(SlotMove move) {
+    void markMovingSlotEmpty(SlotMove move) {
         emptiedMoves.put(move.getSlot(), move);
     }
 
     /// Whether a slot is moving away and was found empty, so that it must get no new key. The slot's lock is held.
-    public boolean isEmptied(int slot) {
-        var move = slots.move(slot);
+    public boolean isMovingSlotEmpty(int slot) {
+        var move = slotMap.move(slot);
         return move != null && move.equals(emptiedMoves.get(slot));
     }
 
     /// Whether a node was taken out of the cluster within the last minute.
-    boolean hasJustLeft(String node) {
-        return departures.isRecent(node);
+    boolean hasNodeRecentlyLeft(String nodeId) {
+        return departures.hasNodeRecentlyLeft(nodeId);
     }
 
     /// Sets how replies name a node: `cluster-preferred-endpoint-type`.
-    public void preferredEndpoint(Endpoint type) {
+    public void setPreferredEndpoint(Endpoint type) {
         preferredEndpoint = type;
     }
 
@@ -220,7 +221,7 @@ public final class ServingState {
     /// The name of a node in replies to clients. As in Redis, it is `?` if the preferred endpoint is a host name
     /// that is not known, and empty for `unknown-endpoint`, which tells the client to use the host that it is
     /// connected to.
-    String endpoint(NodeEntry node) {
+    String endpointOf(NodeEntry node) {
         return switch (preferredEndpoint) {
             case IP -> node.getHost();
             case HOSTNAME -> node.getHostname().isEmpty() ? "?" : node.getHostname();
@@ -229,17 +230,17 @@ public final class ServingState {
     }
 
     /// The address in a redirect: the node's endpoint, and its TLS port if the client uses TLS.
-    public String address(NodeEntry node, Session client) {
-        var shown = SlotMap.shownTo(client, node);
-        return endpoint(shown) + ":" + SlotMap.port(shown, client);
+    public String redirectAddress(NodeEntry node, Session client) {
+        var shown = SlotMap.entryShownTo(client, node);
+        return endpointOf(shown) + ":" + SlotMap.port(shown, client);
     }
 
     /// Host and port of the master that this node follows; empty if it follows none.
-    public String master() {
-        return master;
+    public String masterAddress() {
+        return masterAddress;
     }
 
-    public void master(String address) {
-        master = address;
+    public void setMasterAddress(String address) {
+        masterAddress = address;
     }
 }

@@ -71,41 +71,41 @@ public final class SlotCommands implements Family {
     /// MIGRATING on the source and IMPORTING on the target mean the same: either begins the move. NODE ends the
     /// move if the owner has no key left in the slot, no matter which node receives the command.
     void setslot(Call call) {
-        var slots = slots();
+        var slots = requireSlotMap();
         int slot = Call.parseSlot(call.at(2));
         if (!slots.isMaster()) {
             throw CommandException.error("You can use SETSLOT only with masters.");
         }
-        var self = slots.self();
+        var self = slots.ownNodeId();
         if (call.at(3).is("STABLE")) {
-            requireEnd(call, 4);
-            run(call, () -> ownership.end(slot));
+            requireNoMoreArguments(call, 4);
+            run(call, () -> ownership.cancelMove(slot));
             return;
         }
         if (call.count() < 5) {
-            throw invalid();
+            throw invalidSetslotError();
         }
-        requireEnd(call, 5);
+        requireNoMoreArguments(call, 5);
         var node = call.at(4).toString();
         if (call.at(3).is("MIGRATING")) {
-            if (!slots.isOwnShard(slot)) {
+            if (!slots.belongsToOwnShard(slot)) {
                 throw CommandException.error("I'm not the owner of hash slot " + slot);
             }
-            requirePeer(slots, node);
+            requireOtherMaster(slots, node);
             run(call, () -> ownership.move(slot, self, node));
         } else if (call.at(3).is("IMPORTING")) {
-            if (slots.isOwnShard(slot)) {
+            if (slots.belongsToOwnShard(slot)) {
                 throw CommandException.error("I'm already the owner of hash slot " + slot);
             }
-            requirePeer(slots, node);
+            requireOtherMaster(slots, node);
             run(call, () -> ownership.move(slot, node, self));
         } else if (call.at(3).is("NODE")) {
             if (slots.node(node) == null) {
                 throw CommandException.error("Unknown node " + node);
             }
-            run(call, () -> ownership.give(slot, node));
+            run(call, () -> ownership.giveSlot(slot, node));
         } else {
-            throw invalid();
+            throw invalidSetslotError();
         }
     }
 
@@ -117,7 +117,7 @@ public final class SlotCommands implements Family {
 
     /// Replies with `STILL` and the epoch of this node's shard, as Redis does if it has nothing to change.
     void bumpepoch(Call call) {
-        var own = slots().shardOfNode(slots().self());
+        var own = requireSlotMap().shardOfNode(requireSlotMap().ownNodeId());
         call.reply().simple("STILL " + (own == null ? 0 : own.getEpoch()));
     }
 
@@ -134,24 +134,26 @@ public final class SlotCommands implements Family {
     /// Replies with an array of slots, each with a map of figures: `key-count`, and what the commands cost if
     /// `cluster-slot-stats-enabled` is on.
     void slotStats(Call call) {
-        var slots = slots();
-        var figures = figures();
+        var slots = requireSlotMap();
+        var figures = availableMetrics();
         if (call.at(2).is("SLOTSRANGE") && call.count() == 5) {
             int first = Call.parseSlot(call.at(3));
             int last = Call.parseSlot(call.at(4));
             if (first > last) {
                 throw CommandException.error("Start slot number " + first + " is greater than end slot number " + last);
             }
-            reply(
+            replyWithStats(
                     call,
                     figures,
-                    IntStream.rangeClosed(first, last).filter(slots::isOwnShard).toArray());
+                    IntStream.rangeClosed(first, last)
+                            .filter(slots::belongsToOwnShard)
+                            .toArray());
         } else if (call.at(2).is("ORDERBY")) {
             var by = figures.stream()
                     .filter(figure -> call.at(3).is(figure.name))
                     .findFirst()
                     .orElseThrow(() -> CommandException.error("Unrecognized sort metric for ORDERBY."));
-            reply(call, figures, ordered(call, by, slots));
+            replyWithStats(call, figures, slotsOrderedBy(call, by, slots));
         } else {
             throw CommandException.error(
                     "unknown subcommand or wrong number of arguments for 'slot-stats'. Try CLUSTER HELP.");
@@ -159,9 +161,9 @@ public final class SlotCommands implements Family {
     }
 
     /// @param name the field in replies
-    private record Figure(String name, IntToLongFunction of) {}
+    private record Figure(String name, IntToLongFunction valueOfSlot) {}
 
-    private List<Figure> figures() {
+    private List<Figure> availableMetrics() {
         var keys = new Figure("key-count", slot -> keyspace.size(DATABASE, slot));
         if (!showsCost.getAsBoolean()) {
             return List.of(keys);
@@ -174,7 +176,7 @@ public final class SlotCommands implements Family {
                 new Figure("network-bytes-out", cost::bytesOut));
     }
 
-    private static int[] ordered(Call call, Figure by, SlotMap slots) {
+    private static int[] slotsOrderedBy(Call call, Figure metric, SlotMap slots) {
         long limit = HashSlot.COUNT;
         boolean hasLimit = false;
         boolean hasDirection = false;
@@ -201,9 +203,10 @@ public final class SlotCommands implements Family {
         }
         int sign = isAscending ? 1 : -1;
         // A sort fails if other threads change its values.
-        var values = IntStream.range(0, HashSlot.COUNT).mapToLong(by.of).toArray();
+        var values =
+                IntStream.range(0, HashSlot.COUNT).mapToLong(metric.valueOfSlot).toArray();
         return IntStream.range(0, HashSlot.COUNT)
-                .filter(slots::isOwnShard)
+                .filter(slots::belongsToOwnShard)
                 .boxed()
                 .sorted(Comparator.comparingLong((Integer slot) -> sign * values[slot])
                         .thenComparing(Comparator.naturalOrder()))
@@ -212,61 +215,62 @@ public final class SlotCommands implements Family {
                 .toArray();
     }
 
-    private static void reply(Call call, List<Figure> figures, int[] slots) {
+    private static void replyWithStats(Call call, List<Figure> metrics, int[] slots) {
         var reply = call.reply();
         reply.array(slots.length);
         for (int slot : slots) {
             reply.array(2);
             reply.integer(slot);
-            reply.map(figures.size());
-            for (var figure : figures) {
+            reply.map(metrics.size());
+            for (var figure : metrics) {
                 reply.bulk(figure.name);
-                reply.integer(figure.of.applyAsLong(slot));
+                reply.integer(figure.valueOfSlot.applyAsLong(slot));
             }
         }
     }
 
-    private SlotMap slots() {
+    private SlotMap requireSlotMap() {
         if (!state.isClusterEnabled()) {
             throw CLUSTER_DISABLED;
         }
-        return state.slots();
+        return state.slotMap();
     }
 
     /// Checks that no argument follows from `at` on, except for the TIMEOUT option, which is ignored. In Valkey it
     /// limits the wait for replicas; here replicas get the map in any case.
-    private static void requireEnd(Call call, int at) {
+    private static void requireNoMoreArguments(Call call, int at) {
         boolean hasTimeout = call.count() == at + 2 && call.at(at).is("TIMEOUT");
         if (hasTimeout) {
             long ignored = call.longAt(at + 1);
         } else if (call.count() != at) {
-            throw invalid();
+            throw invalidSetslotError();
         }
     }
 
-    private static CommandException invalid() {
+    private static CommandException invalidSetslotError() {
         return CommandException.error("Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");
     }
 
-    private static void requirePeer(SlotMap slots, String node) {
-        if (slots.node(node) == null) {
-            throw CommandException.error("I don't know about node " + node);
+    private static void requireOtherMaster(SlotMap slots, String nodeId) {
+        if (slots.node(nodeId) == null) {
+            throw CommandException.error("I don't know about node " + nodeId);
         }
-        var shard = slots.shardOfNode(node);
-        if (shard == null || !shard.getMaster().equals(node)) {
+        var shard = slots.shardOfNode(nodeId);
+        if (shard == null || !shard.getMaster().equals(nodeId)) {
             throw CommandException.error("Target node is not a master");
         }
-        if (node.equals(slots.self())) {
+        if (nodeId.equals(slots.ownNodeId())) {
             throw CommandException.error("Target node is myself");
         }
     }
 
     private static void run(Call call, Supplier<ProposalReply> change) {
         PendingOutcome.await(
-                call, () -> CompletableFuture.supplyAsync(() -> reason(change.get()), Thread::startVirtualThread));
+                call,
+                () -> CompletableFuture.supplyAsync(() -> refusalReason(change.get()), Thread::startVirtualThread));
     }
 
-    private static @Nullable String reason(ProposalReply reply) {
+    private static @Nullable String refusalReason(ProposalReply reply) {
         return reply.getAccepted() ? null : reply.getReason();
     }
 }

@@ -20,43 +20,43 @@ import org.jspecify.annotations.Nullable;
 public final class SlotMap {
     private static final SlotState[] STATES = SlotState.values();
 
-    /// An entry of [#states] is the ordinal of a [SlotState], plus this bit if the slot is frozen.
-    private static final byte FROZEN = 1 << 6;
+    /// An entry of [#slotStates] is the ordinal of a [SlotState], plus this bit if the slot is frozen.
+    private static final byte FROZEN_BIT = 1 << 6;
 
-    private static final byte SETTLED = (byte) SlotState.OWNED.ordinal();
+    private static final byte OWNED_AND_NOT_FROZEN = (byte) SlotState.OWNED.ordinal();
 
-    private static final AtomicLong SERIALS = new AtomicLong();
+    private static final AtomicLong INSTANCE_COUNTER = new AtomicLong();
 
-    private final long serial = SERIALS.incrementAndGet();
-    private final ClusterMap map;
-    private final String self;
+    private final long instanceId = INSTANCE_COUNTER.incrementAndGet();
+    private final ClusterMap clusterMap;
+    private final String ownNodeId;
     private final Map<String, NodeEntry> nodeOfId = new HashMap<>();
     private final Map<String, ShardEntry> shardOfId = new HashMap<>();
     private final Map<String, ShardEntry> shardOfNode = new HashMap<>();
     private final @Nullable ShardEntry[] shardOfSlot = new ShardEntry[HashSlot.COUNT];
-    private final byte[] states = new byte[HashSlot.COUNT];
-    private final List<SlotRange> movedAway;
-    private final boolean master;
-    private final boolean replica;
-    private final int assigned;
+    private final byte[] slotStates = new byte[HashSlot.COUNT];
+    private final List<SlotRange> movedAwaySlots;
+    private final boolean isMaster;
+    private final boolean isReplica;
+    private final int assignedSlotCount;
 
     /// The map of a node that belongs to no cluster yet.
-    public static SlotMap none(String self) {
-        return new SlotMap(ClusterMap.getDefaultInstance(), self);
+    public static SlotMap empty(String ownNodeId) {
+        return new SlotMap(ClusterMap.getDefaultInstance(), ownNodeId);
     }
 
-    /// @param self this node's id; it need not be in the map
-    public SlotMap(ClusterMap map, String self) {
-        this(map, self, List.of(), null);
+    /// @param ownNodeId this node's id; it need not be in the map
+    public SlotMap(ClusterMap map, String ownNodeId) {
+        this(map, ownNodeId, List.of(), null);
     }
 
-    /// @param frozen slots whose commands are held back, because another node is about to take them over with a
-    /// copy of their keys
-    /// @param before the map that was used before. If the new one does not have this node any more, the node may
+    /// @param frozenSlots slots whose commands are held back, because another node is about to take them over with
+    /// a copy of their keys
+    /// @param previous the map that was used before. If the new one does not have this node any more, the node may
     ///     still have old copies of keys from its former shard.
-    SlotMap(ClusterMap map, String self, List<SlotRange> frozen, @Nullable SlotMap before) {
-        this.map = map;
-        this.self = self;
+    SlotMap(ClusterMap map, String ownNodeId, List<SlotRange> frozenSlots, @Nullable SlotMap previous) {
+        this.clusterMap = map;
+        this.ownNodeId = ownNodeId;
         for (var node : map.getNodesList()) {
             nodeOfId.put(node.getId(), node);
         }
@@ -70,42 +70,42 @@ public final class SlotMap {
                 count += range.getLast() + 1 - range.getFirst();
             }
         }
-        assigned = count;
-        var own = shardOfNode.get(self);
-        master = own != null && own.getMaster().equals(self);
-        replica = own != null && !master;
-        movedAway = own != null ? own.getMovedAwayList() : before != null ? before.movedAway : List.of();
-        Arrays.fill(states, (byte) SlotState.FOREIGN.ordinal());
-        set(movedAway, SlotState.MOVED_AWAY);
+        assignedSlotCount = count;
+        var own = shardOfNode.get(ownNodeId);
+        isMaster = own != null && own.getMaster().equals(ownNodeId);
+        isReplica = own != null && !isMaster;
+        movedAwaySlots = own != null ? own.getMovedAwayList() : previous != null ? previous.movedAwaySlots : List.of();
+        Arrays.fill(slotStates, (byte) SlotState.FOREIGN.ordinal());
+        setStates(movedAwaySlots, SlotState.MOVED_AWAY);
         if (own != null) {
             setStatesOf(own);
         }
-        slotsOf(frozen).forEach(slot -> states[slot] |= FROZEN);
+        slotsOf(frozenSlots).forEach(slot -> slotStates[slot] |= FROZEN_BIT);
     }
 
     /// The sentinels never give a slot two of these states, except that a migrating slot is also owned.
     private void setStatesOf(ShardEntry own) {
-        set(own.getSlotsList(), SlotState.OWNED);
-        for (var move : map.getMovesList()) {
+        setStates(own.getSlotsList(), SlotState.OWNED);
+        for (var move : clusterMap.getMovesList()) {
             if (move.getSource().equals(own.getId())) {
-                set(move.getSlot(), SlotState.MIGRATING);
+                setState(move.getSlot(), SlotState.MIGRATING);
             } else if (move.getTarget().equals(own.getId())) {
-                set(move.getSlot(), SlotState.IMPORTING);
+                setState(move.getSlot(), SlotState.IMPORTING);
             }
         }
-        for (var transfer : map.getTransfersList()) {
+        for (var transfer : clusterMap.getTransfersList()) {
             if (transfer.getTarget().equals(own.getId())) {
-                set(transfer.getSlotsList(), SlotState.IMPORTING_ATOMICALLY);
+                setStates(transfer.getSlotsList(), SlotState.IMPORTING_ATOMICALLY);
             }
         }
     }
 
-    private void set(List<SlotRange> ranges, SlotState state) {
-        slotsOf(ranges).forEach(slot -> set(slot, state));
+    private void setStates(List<SlotRange> ranges, SlotState state) {
+        slotsOf(ranges).forEach(slot -> setState(slot, state));
     }
 
-    private void set(int slot, SlotState state) {
-        states[slot] = (byte) state.ordinal();
+    private void setState(int slot, SlotState state) {
+        slotStates[slot] = (byte) state.ordinal();
     }
 
     private static IntStream slotsOf(List<SlotRange> ranges) {
@@ -113,12 +113,12 @@ public final class SlotMap {
     }
 
     /// Identifies this object within the process, so that a caller can notice a change without keeping the map.
-    public long serial() {
-        return serial;
+    public long instanceId() {
+        return instanceId;
     }
 
     /// A node's entry as shown to a client: with the address at which this client reaches the node.
-    static NodeEntry shownTo(Session client, NodeEntry node) {
+    static NodeEntry entryShownTo(Session client, NodeEntry node) {
         var address = node.getClientAddress();
         boolean differs = node.hasClientAddress()
                 && (!address.getOnlyExternal() || client.connection().isExternal());
@@ -140,67 +140,67 @@ public final class SlotMap {
         return client.connection().isEncrypted() && node.getTlsPort() != 0 ? node.getTlsPort() : node.getPort();
     }
 
-    public ClusterMap map() {
-        return map;
+    public ClusterMap clusterMap() {
+        return clusterMap;
     }
 
     /// Whether the sentinels run inside of nodes, some of which may have left the cluster; false if none are known.
     boolean hasSentinelsInNodes() {
-        return map.getSentinelsCount() > 0
-                && map.getSentinelsList().stream()
+        return clusterMap.getSentinelsCount() > 0
+                && clusterMap.getSentinelsList().stream()
                         .allMatch(entry -> entry.getInNode() || nodeOfId.containsKey(entry.getId()));
     }
 
     public long version() {
-        return map.getVersion();
+        return clusterMap.getVersion();
     }
 
-    public String self() {
-        return self;
+    public String ownNodeId() {
+        return ownNodeId;
     }
 
     /// Whether this node is the master of its shard.
     public boolean isMaster() {
-        return master;
+        return isMaster;
     }
 
     /// Whether this node is a replica of its shard. A node that is in no shard is neither master nor replica.
     public boolean isReplica() {
-        return replica;
+        return isReplica;
     }
 
     public SlotState stateOf(int slot) {
-        return STATES[states[slot] & ~FROZEN];
+        return STATES[slotStates[slot] & ~FROZEN_BIT];
     }
 
     /// Whether the slot belongs to this node's shard.
-    public boolean isOwnShard(int slot) {
+    public boolean belongsToOwnShard(int slot) {
         return stateOf(slot).isOwned();
     }
 
     /// Whether commands on the slot are held back, for the last step of an atomic migration.
     public boolean isFrozen(int slot) {
-        return (states[slot] & FROZEN) != 0;
+        return (slotStates[slot] & FROZEN_BIT) != 0;
     }
 
     /// Whether the slot belongs to this node's shard, and is not frozen.
     public boolean isServed(int slot) {
-        return isOwnShard(slot) && !isFrozen(slot);
+        return belongsToOwnShard(slot) && !isFrozen(slot);
     }
 
     /// Whether the slot is [SlotState#OWNED] and not frozen. This is the usual case, and takes a single read.
-    public boolean isSettled(int slot) {
-        return states[slot] == SETTLED;
+    public boolean isOwnedAndStable(int slot) {
+        return slotStates[slot] == OWNED_AND_NOT_FROZEN;
     }
 
     /// The slots that are [SlotState#MOVED_AWAY].
-    public IntStream movedAway() {
-        return slotsOf(movedAway);
+    public IntStream movedAwaySlots() {
+        return slotsOf(movedAwaySlots);
     }
 
     /// The source and the target of a slot that is moving; null if it is not moving.
     public @Nullable SlotMove move(int slot) {
-        return map.getMovesList().stream()
+        return clusterMap.getMovesList().stream()
                 .filter(move -> move.getSlot() == slot)
                 .findFirst()
                 .orElse(null);
@@ -211,8 +211,8 @@ public final class SlotMap {
     }
 
     /// How many slots are served by some shard.
-    public int assignedSlots() {
-        return assigned;
+    public int assignedSlotCount() {
+        return assignedSlotCount;
     }
 
     public @Nullable ShardEntry shardOfSlot(int slot) {
@@ -228,20 +228,20 @@ public final class SlotMap {
     }
 
     /// The IDs of the replicas of this node's shard.
-    public List<String> replicas() {
-        var own = shardOfNode.get(self);
+    public List<String> ownReplicaIds() {
+        var own = shardOfNode.get(ownNodeId);
         return own == null ? List.of() : own.getReplicasList();
     }
 
-    public @Nullable NodeEntry master(ShardEntry shard) {
+    public @Nullable NodeEntry masterOf(ShardEntry shard) {
         return nodeOfId.get(shard.getMaster());
     }
 
     public List<NodeEntry> nodes() {
-        return map.getNodesList();
+        return clusterMap.getNodesList();
     }
 
     public List<ShardEntry> shards() {
-        return map.getShardsList();
+        return clusterMap.getShardsList();
     }
 }

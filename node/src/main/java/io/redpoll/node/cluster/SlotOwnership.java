@@ -30,15 +30,15 @@ public final class SlotOwnership {
     private static final int DATABASE = 0;
 
     /// The timeout for another node's answer. It may have to propose several changes.
-    private static final int ANSWER_SECONDS_MAX = 60;
+    private static final int REPLY_TIMEOUT_SECONDS = 60;
 
     /// A script may lock a slot for ever.
     private static final long LOCK_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     private final ServingState state;
-    private final ControlLink control;
+    private final ControlLink controlLink;
     private final TemporaryChannels channels;
-    private final ReturningSlotGuard formerSlots;
+    private final ReturningSlotGuard returningSlotGuard;
     private final Keyspace keyspace;
     private final IntPredicate hasKeysInTransit;
     private final Clock clock;
@@ -46,16 +46,16 @@ public final class SlotOwnership {
     /// @param hasKeysInTransit whether MIGRATE has not finished with some keys of a slot
     public SlotOwnership(
             ServingState state,
-            ControlLink control,
+            ControlLink controlLink,
             PeerChannels peers,
-            ReturningSlotGuard formerSlots,
+            ReturningSlotGuard returningSlotGuard,
             Keyspace keyspace,
             IntPredicate hasKeysInTransit,
             Clock clock) {
         this.state = state;
-        this.control = control;
+        this.controlLink = controlLink;
         this.channels = new TemporaryChannels(peers);
-        this.formerSlots = formerSlots;
+        this.returningSlotGuard = returningSlotGuard;
         this.keyspace = keyspace;
         this.hasKeysInTransit = hasKeysInTransit;
         this.clock = clock;
@@ -63,66 +63,69 @@ public final class SlotOwnership {
 
     /// Gives a slot to the shard of a master. If another node owns it, asks that node.
     ///
-    /// @param target node id
+    /// @param targetId node id
     /// @return the answer to the proposal; if it was accepted, with a map in which the target owns the slot
-    public ProposalReply give(int slot, String target) {
-        var slots = state.slots();
+    public ProposalReply giveSlot(int slot, String targetId) {
+        var slots = state.slotMap();
         var owner = slots.shardOfSlot(slot);
-        if (owner == null || owner.getMaster().equals(target)) {
+        if (owner == null || owner.getMaster().equals(targetId)) {
             return slots.move(slot) == null && owner != null
                     ? ProposalReply.newBuilder()
                             .setAccepted(true)
-                            .setMap(slots.map())
+                            .setMap(slots.clusterMap())
                             .build()
-                    : propose(change(slot, Action.OWN).setTargetId(target));
+                    : propose(newSlotChange(slot, Action.OWN).setTargetId(targetId));
         }
-        var master = slots.master(owner);
+        var master = slots.masterOf(owner);
         if (master == null) {
             return refusal("The owner of hash slot " + slot + " is unknown");
         }
-        return master.getId().equals(slots.self()) ? giveOwn(slot, target) : askOwner(master, slot, target);
+        return master.getId().equals(slots.ownNodeId())
+                ? giveOwnSlot(slot, targetId)
+                : askOwnerToGiveSlot(master, slot, targetId);
     }
 
-    /// Like [#give(int, String)], for a request from another node. The request is never forwarded, so that nodes with
-    /// different maps do not forward it in a loop.
-    public ProposalReply giveIfOwner(int slot, String target) {
-        var owner = state.slots().shardOfSlot(slot);
+    /// Like [#giveSlot(int, String)], for a request from another node. The request is never forwarded, so that
+    /// nodes with different maps do not forward it in a loop.
+    public ProposalReply giveSlotIfOwner(int slot, String targetId) {
+        var owner = state.slotMap().shardOfSlot(slot);
         return owner == null
-                        || owner.getMaster().equals(target)
-                        || owner.getMaster().equals(state.slots().self())
-                ? give(slot, target)
+                        || owner.getMaster().equals(targetId)
+                        || owner.getMaster().equals(state.slotMap().ownNodeId())
+                ? giveSlot(slot, targetId)
                 : refusal("The owner of hash slot " + slot + " has changed, try again");
     }
 
-    private ProposalReply askOwner(NodeEntry owner, int slot, String target) {
+    private ProposalReply askOwnerToGiveSlot(NodeEntry owner, int slot, String target) {
         try {
             var reply = channels.call(
                     owner,
                     channel -> ShardGrpc.newBlockingStub(channel)
-                            .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                            .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                             .giveSlot(GiveSlotRequest.newBuilder()
                                     .setSlot(slot)
                                     .setTargetId(target)
                                     .build()));
-            return control.applyMapOf(reply).join();
+            return controlLink.applyMapOf(reply).join();
         } catch (StatusRuntimeException unanswered) {
             return refusal("Cannot ask " + owner.getHost() + ":" + owner.getPort()
                     + " whether it still has keys in hash slot " + slot + ": " + PeerErrors.describe(unanswered));
         }
     }
 
-    private ProposalReply giveOwn(int slot, String target) {
-        boolean wasMoving = state.slots().move(slot) != null;
+    private ProposalReply giveOwnSlot(int slot, String target) {
+        boolean wasMoving = state.slotMap().move(slot) != null;
         if (!wasMoving) {
-            var begun = propose(
-                    change(slot, Action.MOVE).setSourceId(state.slots().self()).setTargetId(target));
+            var begun = propose(newSlotChange(slot, Action.MOVE)
+                    .setSourceId(state.slotMap().ownNodeId())
+                    .setTargetId(target));
             if (!begun.getAccepted()) {
                 return begun;
             }
         }
-        var slots = state.slots();
+        var slots = state.slotMap();
         var move = slots.move(slot);
-        var own = slots.shardOfNode(slots.self());
+        var own = slots.shardOfNode(slots.ownNodeId());
         if (move == null || own == null || !slots.isMaster() || state.is(ServingState.REPLICA)) {
             return refusal("The owner of hash slot " + slot + " has changed, try again");
         }
@@ -130,11 +133,11 @@ public final class SlotOwnership {
         var obstacle = markIfEmpty(move);
         if (obstacle != null) {
             if (!wasMoving) {
-                propose(change(slot, Action.STABLE));
+                propose(newSlotChange(slot, Action.STABLE));
             }
             return refusal("Can't assign hashslot " + slot + " to a different node while " + obstacle);
         }
-        return propose(change(slot, Action.OWN)
+        return propose(newSlotChange(slot, Action.OWN)
                 .setTargetId(target)
                 .setEmptyInEpoch(epoch)
                 .setMoveBegan(move.getBegan()));
@@ -152,7 +155,7 @@ public final class SlotOwnership {
             if ((keyspace.size(DATABASE, slot) > 0 && hasKeysLeft(slot)) || hasKeysInTransit.test(slot)) {
                 return "I still hold keys for this hash slot.";
             }
-            state.noteEmptied(move);
+            state.markMovingSlotEmpty(move);
             return null;
         } finally {
             keyspace.locks().unlock(slot);
@@ -169,18 +172,19 @@ public final class SlotOwnership {
         }
     }
 
-    private static SetSlot.Builder change(int slot, Action action) {
+    private static SetSlot.Builder newSlotChange(int slot, Action action) {
         return SetSlot.newBuilder().setSlot(slot).setAction(action);
     }
 
     private ProposalReply propose(SetSlot.Builder change) {
         var failure = change.getAction() == Action.STABLE
                 ? null
-                : formerSlots.deleteCopies(change.getSlot(), change.getTargetId());
+                : returningSlotGuard.deleteOldCopies(change.getSlot(), change.getTargetId());
         if (failure != null) {
             return refusal(failure);
         }
-        return control.proposeAndWait(Proposal.newBuilder().setSetSlot(change).build());
+        return controlLink.proposeAndWait(
+                Proposal.newBuilder().setSetSlot(change).build());
     }
 
     private static ProposalReply refusal(String reason) {
@@ -188,22 +192,22 @@ public final class SlotOwnership {
     }
 
     /// Cancels the move of a slot. Its owner does not change.
-    ProposalReply end(int slot) {
-        return state.slots().move(slot) == null
+    ProposalReply cancelMove(int slot) {
+        return state.slotMap().move(slot) == null
                 ? ProposalReply.newBuilder().setAccepted(true).build()
-                : propose(change(slot, Action.STABLE));
+                : propose(newSlotChange(slot, Action.STABLE));
     }
 
     /// Begins to move the keys of a slot from the shard of one master to that of another.
     ProposalReply move(int slot, String source, String target) {
-        return isMoving(state.slots().move(slot), source, target)
+        return isMoveBetween(state.slotMap().move(slot), source, target)
                 ? ProposalReply.newBuilder().setAccepted(true).build()
-                : propose(change(slot, Action.MOVE).setSourceId(source).setTargetId(target));
+                : propose(newSlotChange(slot, Action.MOVE).setSourceId(source).setTargetId(target));
     }
 
-    private boolean isMoving(@Nullable SlotMove move, String source, String target) {
-        var from = state.slots().shardOfNode(source);
-        var to = state.slots().shardOfNode(target);
+    private boolean isMoveBetween(@Nullable SlotMove move, String source, String target) {
+        var from = state.slotMap().shardOfNode(source);
+        var to = state.slotMap().shardOfNode(target);
         return move != null
                 && from != null
                 && to != null

@@ -13,12 +13,12 @@ import java.util.function.Function;
 ///
 /// Each kind of request needs its own object. Otherwise requests that cause other requests could wait for each other.
 final class TemporaryChannels {
-    static final int OPEN_MAX = 16;
+    static final int OPEN_CHANNELS_MAX = 16;
 
     private static final int WAIT_SECONDS_MAX = 10;
 
     private final PeerChannels peers;
-    private final Semaphore permits = new Semaphore(OPEN_MAX, true);
+    private final Semaphore permits = new Semaphore(OPEN_CHANNELS_MAX, true);
 
     TemporaryChannels(PeerChannels peers) {
         this.peers = peers;

@@ -39,22 +39,22 @@ public final class TopologyCommands implements Family {
     private static final int BYTES_PER_SLOT = 40;
 
     private final ServingState state;
-    private final ControlLink control;
-    private final ClusterMeetService joining;
-    private final ReturningSlotGuard formerSlots;
-    private final FailoverReadiness readiness;
+    private final ControlLink controlLink;
+    private final ClusterMeetService meetService;
+    private final ReturningSlotGuard returningSlotGuard;
+    private final FailoverReadiness failoverReadiness;
 
     public TopologyCommands(
             ServingState state,
-            ControlLink control,
-            ClusterMeetService joining,
-            ReturningSlotGuard formerSlots,
-            FailoverReadiness readiness) {
+            ControlLink controlLink,
+            ClusterMeetService meetService,
+            ReturningSlotGuard returningSlotGuard,
+            FailoverReadiness failoverReadiness) {
         this.state = state;
-        this.control = control;
-        this.joining = joining;
-        this.formerSlots = formerSlots;
-        this.readiness = readiness;
+        this.controlLink = controlLink;
+        this.meetService = meetService;
+        this.returningSlotGuard = returningSlotGuard;
+        this.failoverReadiness = failoverReadiness;
     }
 
     @Override
@@ -78,8 +78,8 @@ public final class TopologyCommands implements Family {
             portAt(call, 4); // there is no bus port
         }
         runBlocking(call, () -> {
-            var failure = joining.meet(new HostAndPort(host, port).requireComplete());
-            return failure == null ? readiness.awaitSentinels() : failure;
+            var failure = meetService.meet(new HostAndPort(host, port).requireComplete());
+            return failure == null ? failoverReadiness.awaitSentinels() : failure;
         });
     }
 
@@ -99,7 +99,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void addslots(Call call) {
-        assign(call, singles(call), false);
+        addOrRemoveSlots(call, parseSingleSlots(call), false);
     }
 
     final Command clusterAddslotsrange = runs(
@@ -114,7 +114,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void addslotsrange(Call call) {
-        assign(call, ranges(call), false);
+        addOrRemoveSlots(call, parseSlotRanges(call), false);
     }
 
     final Command clusterDelslots = runs(
@@ -125,7 +125,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void delslots(Call call) {
-        assign(call, singles(call), true);
+        addOrRemoveSlots(call, parseSingleSlots(call), true);
     }
 
     final Command clusterDelslotsrange = runs(
@@ -140,7 +140,7 @@ public final class TopologyCommands implements Family {
 
     /// Replies with OK.
     void delslotsrange(Call call) {
-        assign(call, ranges(call), true);
+        addOrRemoveSlots(call, parseSlotRanges(call), true);
     }
 
     final Command clusterFlushslots = runs("cluster|flushslots", ADMIN, STALE, NO_ASYNC_LOADING, CHANGES_CLUSTER)
@@ -151,28 +151,28 @@ public final class TopologyCommands implements Family {
     /// Replies with OK. As in Redis, a node that has keys is refused, because no client could reach them any more.
     void flushslots(Call call) {
         requireCluster();
-        changeSlots(call, HashSlot.COUNT, () -> {
-            var failure = formerSlots.deleteAllHere("DB must be empty to perform CLUSTER FLUSHSLOTS.");
-            var shard = state.slots().shardOfNode(state.slots().self());
+        runSlotChange(call, HashSlot.COUNT, () -> {
+            var failure = returningSlotGuard.deleteAllLocalCopies("DB must be empty to perform CLUSTER FLUSHSLOTS.");
+            var shard = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
             // A copy, so that the wait keeps no part of the map.
             var slots =
                     shard == null ? List.<SlotRange>of() : SlotRanges.fromBitSet(SlotRanges.of(shard.getSlotsList()));
-            return failure == null ? joining.assign(slots, true) : failure;
+            return failure == null ? meetService.changeOwnSlots(slots, true) : failure;
         });
     }
 
-    private static List<SlotRange> singles(Call call) {
+    private static List<SlotRange> parseSingleSlots(Call call) {
         var slots = new ArrayList<SlotRange>();
         var seen = new boolean[HashSlot.COUNT];
         for (int i = 2; i < call.count(); i++) {
             int slot = Call.parseSlot(call.at(i));
-            requireOnce(seen, slot, slot);
+            requireNoDuplicates(seen, slot, slot);
             slots.add(SlotRanges.range(slot, slot));
         }
         return slots;
     }
 
-    private static List<SlotRange> ranges(Call call) {
+    private static List<SlotRange> parseSlotRanges(Call call) {
         if (call.count() % 2 == 1) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }
@@ -184,13 +184,13 @@ public final class TopologyCommands implements Family {
             if (first > last) {
                 throw CommandException.error("start slot number " + first + " is greater than end slot number " + last);
             }
-            requireOnce(seen, first, last);
+            requireNoDuplicates(seen, first, last);
             slots.add(SlotRanges.range(first, last));
         }
         return slots;
     }
 
-    private static void requireOnce(boolean[] seen, int first, int last) {
+    private static void requireNoDuplicates(boolean[] seen, int first, int last) {
         for (int slot = first; slot <= last; slot++) {
             if (seen[slot]) {
                 throw CommandException.error("Slot " + slot + " specified multiple times");
@@ -199,24 +199,24 @@ public final class TopologyCommands implements Family {
         }
     }
 
-    private void assign(Call call, List<SlotRange> slots, boolean remove) {
+    private void addOrRemoveSlots(Call call, List<SlotRange> slots, boolean isRemoval) {
         requireCluster();
         int count = slots.stream()
                 .mapToInt(range -> range.getLast() - range.getFirst() + 1)
                 .sum();
-        changeSlots(call, count, () -> joining.assign(slots, remove));
+        runSlotChange(call, count, () -> meetService.changeOwnSlots(slots, isRemoval));
     }
 
-    private static void changeSlots(Call call, int slots, Callable<@Nullable String> task) {
-        PendingOutcome.await(call, (long) BYTES_PER_SLOT * slots, () -> wait(task), RespWriter::ok);
+    private static void runSlotChange(Call call, int slotCount, Callable<@Nullable String> task) {
+        PendingOutcome.await(call, (long) BYTES_PER_SLOT * slotCount, () -> runOnVirtualThread(task), RespWriter::ok);
     }
 
     private static void runBlocking(Call call, Callable<@Nullable String> task) {
-        PendingOutcome.await(call, () -> wait(task));
+        PendingOutcome.await(call, () -> runOnVirtualThread(task));
     }
 
     /// Runs a task on a new thread, because the task waits for other processes.
-    private static CompletableFuture<@Nullable String> wait(Callable<@Nullable String> task) {
+    private static CompletableFuture<@Nullable String> runOnVirtualThread(Callable<@Nullable String> task) {
         var outcome = new CompletableFuture<@Nullable String>();
         Thread.ofVirtual().name("cluster change").start(() -> {
             try {
@@ -240,30 +240,31 @@ public final class TopologyCommands implements Family {
     void replicate(Call call) {
         requireCluster();
         var id = call.at(2).toString();
-        if (state.slots().node(id) == null) {
+        if (state.slotMap().node(id) == null) {
             throw CommandException.error("Unknown node " + id);
         }
-        if (id.equals(state.slots().self())) {
+        if (id.equals(state.slotMap().ownNodeId())) {
             throw CommandException.error("Can't replicate myself");
         }
-        var shard = state.slots().shardOfNode(id);
+        var shard = state.slotMap().shardOfNode(id);
         if (shard != null && !shard.getMaster().equals(id)) {
             throw CommandException.error("I can only replicate a master, not a replica.");
         }
         runBlocking(call, () -> {
-            var failure = state.slots().isMaster()
-                    ? formerSlots.deleteAllHere("To set a master the node must be empty and without assigned slots.")
+            var failure = state.slotMap().isMaster()
+                    ? returningSlotGuard.deleteAllLocalCopies(
+                            "To set a master the node must be empty and without assigned slots.")
                     : null;
             if (failure != null) {
                 return failure;
             }
             var refusal = propose(Proposal.newBuilder()
                     .setReplicate(Replicate.newBuilder()
-                            .setNodeId(state.slots().self())
+                            .setNodeId(state.slotMap().ownNodeId())
                             .setMasterId(id))
                     .build());
             if (refusal == null) {
-                readiness.awaitSync(id);
+                failoverReadiness.awaitSync(id);
             }
             return refusal;
         });
@@ -279,14 +280,14 @@ public final class TopologyCommands implements Family {
     void forget(Call call) {
         requireCluster();
         var id = call.at(2).toString();
-        if (id.equals(state.slots().self())) {
+        if (id.equals(state.slotMap().ownNodeId())) {
             throw CommandException.error("I tried hard but I can't forget myself...");
         }
-        if (state.hasJustLeft(id) && state.slots().node(id) == null) {
+        if (state.hasNodeRecentlyLeft(id) && state.slotMap().node(id) == null) {
             call.reply().ok(); // removed already, by the same command on another node
             return;
         }
-        if (state.slots().node(id) == null) {
+        if (state.slotMap().node(id) == null) {
             throw CommandException.error("Unknown node " + id);
         }
         PendingOutcome.await(
@@ -294,23 +295,23 @@ public final class TopologyCommands implements Family {
                 () -> handOverEmptyShard(id)
                         .thenCompose(refusal -> refusal != null
                                 ? CompletableFuture.completedFuture(refusal)
-                                : wait(() -> propose(Proposal.newBuilder()
+                                : runOnVirtualThread(() -> propose(Proposal.newBuilder()
                                         .setForget(ForgetNode.newBuilder().setNodeId(id))
                                         .build())))
-                        .thenApply(refusal -> state.slots().node(id) == null ? null : refusal));
+                        .thenApply(refusal -> state.slotMap().node(id) == null ? null : refusal));
     }
 
-    private CompletableFuture<@Nullable String> handOverEmptyShard(String master) {
-        var slots = state.slots();
-        var shard = slots.shardOfNode(master);
-        var node = slots.node(master);
+    private CompletableFuture<@Nullable String> handOverEmptyShard(String masterId) {
+        var slots = state.slotMap();
+        var shard = slots.shardOfNode(masterId);
+        var node = slots.node(masterId);
         boolean isNeeded = shard != null
-                && shard.getMaster().equals(master)
+                && shard.getMaster().equals(masterId)
                 && shard.getSlotsCount() == 0
                 && shard.getReplicasCount() > 0
                 && node != null
                 && !node.getFailing();
-        return isNeeded ? handOver(master, HandOverGoal.TO_GO, false) : CompletableFuture.completedFuture(null);
+        return isNeeded ? handOver(masterId, HandOverGoal.TO_GO, false) : CompletableFuture.completedFuture(null);
     }
 
     final Command clusterFailover = runs("cluster|failover [FORCE|TAKEOVER]", ADMIN, STALE, CHANGES_CLUSTER)
@@ -332,16 +333,17 @@ public final class TopologyCommands implements Family {
             }
             force = true;
         }
-        if (state.slots().isMaster() && !(force && state.is(ServingState.REPLICA))) {
+        if (state.slotMap().isMaster() && !(force && state.is(ServingState.REPLICA))) {
             throw CommandException.error("You should send CLUSTER FAILOVER to a replica");
         }
         boolean isForced = force;
-        PendingOutcome.await(call, () -> handOver(state.slots().self(), HandOverGoal.TO_LEAD, isForced));
+        PendingOutcome.await(call, () -> handOver(state.slotMap().ownNodeId(), HandOverGoal.TO_LEAD, isForced));
     }
 
-    private CompletableFuture<@Nullable String> handOver(String node, HandOverGoal goal, boolean force) {
-        return control.handOver(HandOverRequest.newBuilder()
-                        .setNodeId(node)
+    private CompletableFuture<@Nullable String> handOver(String nodeId, HandOverGoal goal, boolean force) {
+        return controlLink
+                .handOver(HandOverRequest.newBuilder()
+                        .setNodeId(nodeId)
                         .setGoal(goal)
                         .setForce(force)
                         .build())
@@ -352,15 +354,15 @@ public final class TopologyCommands implements Family {
                     "cluster|set-config-epoch config-epoch:integer", ADMIN, STALE, NO_ASYNC_LOADING)
             .does("Accepted without effect: the sentinels assign epochs.")
             .since("3.0.0", "O(1)")
-            .by(this::ignored);
+            .by(this::acceptWithoutEffect);
 
     final Command clusterSaveconfig = runs("cluster|saveconfig", ADMIN, STALE, NO_ASYNC_LOADING)
             .does("Accepted without effect: the map is always on disk.")
             .since("3.0.0", "O(1)")
-            .by(this::ignored);
+            .by(this::acceptWithoutEffect);
 
     /// Replies with OK.
-    void ignored(Call call) {
+    void acceptWithoutEffect(Call call) {
         requireCluster();
         call.reply().ok();
     }
@@ -375,7 +377,7 @@ public final class TopologyCommands implements Family {
     ///
     /// @return null on success, otherwise the reason for the refusal
     private @Nullable String propose(Proposal proposal) {
-        var reply = control.proposeAndWait(proposal);
+        var reply = controlLink.proposeAndWait(proposal);
         return reply.getAccepted() ? null : reply.getReason();
     }
 }

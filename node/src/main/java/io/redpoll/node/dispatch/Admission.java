@@ -21,7 +21,7 @@ public final class Admission {
     /// While one of these restrictions is set, only replay changes data: keys do not expire, and blocked clients are
     /// not served.
     static final int CHANGES_STOPPED_MASK =
-            ServingState.REPLICA | ServingState.LOADING | ServingState.STANDS_STILL | ServingState.DISK_FULL;
+            ServingState.REPLICA | ServingState.LOADING | ServingState.ANY_WRITE_PAUSE | ServingState.DISK_FULL;
 
     private Admission() {}
 
@@ -60,7 +60,7 @@ public final class Admission {
                 && (command.isRead || command.isWrite || command.has(Flag.MAY_REPLICATE))) {
             return CommandException.MONITOR_ACCESSES_KEYS;
         }
-        return (state.restrictions() & ~ServingState.CLUSTER) == 0 || session.caller() == Caller.MASTER
+        return (state.restrictions() & ~ServingState.CLUSTER_MODE) == 0 || session.caller() == Caller.MASTER
                 ? null
                 : checkRestrictions(command, session, state);
     }
@@ -72,7 +72,7 @@ public final class Admission {
     }
 
     private static @Nullable CommandException checkRestrictions(Command command, Session session, ServingState state) {
-        if (state.is(ServingState.BUSY) && !command.has(Flag.ALLOW_BUSY) && !session.isOffloaded()) {
+        if (state.is(ServingState.SCRIPT_BUSY) && !command.has(Flag.ALLOW_BUSY) && !session.isOffloaded()) {
             return CommandException.BUSY;
         }
         boolean writes = command.isWrite || isExecOfWrites(command, session);
@@ -80,7 +80,7 @@ public final class Admission {
         if (writes || command.name.equals("ping")) {
             var refused = checkWriteRestrictions(state.restrictions(), writes);
             if (refused == CommandException.CLUSTER_READ_ONLY
-                    && !state.whenDown().allowsReads()) {
+                    && !state.clusterDownConfig().allowsReads()) {
                 return CommandException.CLUSTER_DOWN;
             }
             if (refused != null) {
@@ -94,7 +94,7 @@ public final class Admission {
         }
         // A node has no role while it loads its files at the start.
         if (state.is(ServingState.REPLICA)
-                && !(state.is(ServingState.LOADING) && state.master().isEmpty())) {
+                && !(state.is(ServingState.LOADING) && state.masterAddress().isEmpty())) {
             var refused = checkOnReplica(command, session, state);
             if (refused != null) {
                 return refused;
@@ -129,12 +129,12 @@ public final class Admission {
         if ((restrictions & ServingState.SAVE_FAILED) != 0) {
             return CommandException.SAVE_FAILED;
         }
-        if (isWrite && (restrictions & ServingState.CUT_OFF) != 0) {
-            return (restrictions & ServingState.CLUSTER) != 0
+        if (isWrite && (restrictions & ServingState.LEASE_EXPIRED) != 0) {
+            return (restrictions & ServingState.CLUSTER_MODE) != 0
                     ? CommandException.CLUSTER_READ_ONLY
                     : CommandException.NO_REPLICAS;
         }
-        return isWrite && (restrictions & ServingState.FEW_REPLICAS) != 0 ? CommandException.NO_REPLICAS : null;
+        return isWrite && (restrictions & ServingState.TOO_FEW_REPLICAS) != 0 ? CommandException.NO_REPLICAS : null;
     }
 
     /// On a replica outside a cluster: redirects clients that announced CLIENT CAPA redirect, also for reads unless
@@ -150,7 +150,7 @@ public final class Admission {
         if (state.is(ServingState.BETWEEN_MASTERS)) {
             return Route.RETRY_LATER;
         }
-        var master = state.master();
+        var master = state.masterAddress();
         return session.options().followsRedirects() && !master.isEmpty()
                 ? CommandException.redirect(master)
                 : command.isWrite ? CommandException.READ_ONLY : null;
@@ -181,7 +181,7 @@ public final class Admission {
     /// processCommand).
     static boolean isPaused(Command command, Call call, Session session, ServingState state) {
         int restrictions = state.restrictions();
-        if ((restrictions & (ServingState.STANDS_STILL | ServingState.ALL_PAUSED)) == 0) {
+        if ((restrictions & (ServingState.ANY_WRITE_PAUSE | ServingState.ALL_PAUSED)) == 0) {
             return false;
         }
         if ((restrictions & ServingState.ALL_PAUSED) != 0) {
@@ -190,7 +190,7 @@ public final class Admission {
         }
         // During a hand-over commands may be queued: only EXEC must wait.
         boolean mayQueue =
-                session.isInMulti() && (restrictions & (ServingState.WRITES_PAUSED | ServingState.ENDING)) == 0;
+                session.isInMulti() && (restrictions & (ServingState.WRITES_PAUSED | ServingState.SHUTTING_DOWN)) == 0;
         if (areReadsPaused(restrictions)
                 && command.replyDependsOnData()
                 && (!mayQueue || command.name.equals("exec"))) {
@@ -201,7 +201,7 @@ public final class Admission {
 
     /// In strict mode, a master that is about to hand over delays reads, too.
     private static boolean areReadsPaused(int restrictions) {
-        int handOver = ServingState.PAUSED | ServingState.BETWEEN_MASTERS;
+        int handOver = ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS;
         return (restrictions & (handOver | ServingState.REPLICA)) == handOver;
     }
 

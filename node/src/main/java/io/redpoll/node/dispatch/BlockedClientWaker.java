@@ -203,7 +203,7 @@ final class BlockedClientWaker {
         if (wait.command().isWrite && !mayWrite) {
             return true; // it is served when writes are no longer stopped
         }
-        if (state.slots().stateOf(key.slot()) == SlotState.MOVED_AWAY) {
+        if (state.slotMap().stateOf(key.slot()) == SlotState.MOVED_AWAY) {
             return false; // the key is an old copy, and its clients are about to be redirected
         }
         if (type != wait.awaitedKeys().valueType()) {
@@ -273,7 +273,7 @@ final class BlockedClientWaker {
             }
             return false;
         }
-        mayWrite = !state.is(Admission.CHANGES_STOPPED_MASK) && !state.slots().isFrozen(key.slot());
+        mayWrite = !state.is(Admission.CHANGES_STOPPED_MASK) && !state.slotMap().isFrozen(key.slot());
         return true;
     }
 
@@ -320,7 +320,9 @@ final class BlockedClientWaker {
             }
             timer.recordServedLatency(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
             wait.completeWithReply(
-                    session.reply().takeBuffer(), session.replyDependencies().writtenPosition(), state.masterPeriod());
+                    session.reply().takeBuffer(),
+                    session.replyDependencies().writtenPosition(),
+                    state.masterGeneration());
         } else {
             wait.onRetryFoundNothing();
         }
@@ -329,7 +331,7 @@ final class BlockedClientWaker {
     /// The redirect for a key that is missing because it has moved to another shard, not because it was deleted; null
     /// if it has not moved.
     private @Nullable CommandException redirectForMovedKey(KeyWait wait) {
-        var slots = state.slots();
+        var slots = state.slotMap();
         return slots.stateOf(key.slot()).isMovingKeyByKey() && !keysInTransit.isInDoubt(wait.db(), key)
                 ? Route.checkMovingKeys(key.slot(), wait.command(), wait.session(), state, slots, 0, 1)
                 : null;
@@ -349,7 +351,7 @@ final class BlockedClientWaker {
     }
 
     private void failClient(KeyWait wait, CommandException error) {
-        wait.fail(error, state.masterPeriod());
+        wait.fail(error, state.masterGeneration());
         timer.countFailure(wait.command());
     }
 

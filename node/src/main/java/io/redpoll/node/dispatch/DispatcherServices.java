@@ -137,7 +137,7 @@ final class DispatcherServices implements DispatchControl {
         }
         int delayingRestrictions = bounds.isReadOnly()
                 ? ServingState.BETWEEN_MASTERS
-                : ServingState.STANDS_STILL | ServingState.BETWEEN_MASTERS;
+                : ServingState.ANY_WRITE_PAUSE | ServingState.BETWEEN_MASTERS;
         if ((state.restrictions() & delayingRestrictions) != 0 && !isTransaction) {
             heldSlots.release();
             throw Route.RETRY_LATER;

@@ -210,7 +210,7 @@ final class Execution implements KeyChangeListener {
         }
         hasRun = true; // even if the commands that it ran were refused
         if (command.replyDependsOnData()) {
-            session.replyDependencies().noteDataRead(state.masterPeriod());
+            session.replyDependencies().noteDataRead(state.masterGeneration());
         }
         if (command.isRead) {
             counters.clearIfReset();

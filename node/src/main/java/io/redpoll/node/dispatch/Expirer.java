@@ -75,7 +75,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         this.latencyEvents = latencyEvents;
         this.journaller = new CommandJournaller(journal);
         this.thread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::run);
-        state.onLift(lifted -> {
+        state.onRestrictionsLifted(lifted -> {
             if ((lifted & Admission.CHANGES_STOPPED_MASK) != 0) {
                 wake();
             }

@@ -91,15 +91,15 @@ public final class LongCommands {
         if (isAnyRunning) {
             state.restrict(ServingState.LONG_COMMAND);
         } else {
-            state.lift(ServingState.LONG_COMMAND);
+            state.liftRestrictions(ServingState.LONG_COMMAND);
         }
         areAllSlotsHeld = runningCommands.stream().anyMatch(command -> command.holdsAllSlots);
         overdueCount = (int)
                 runningCommands.stream().filter(command -> command.isOverdue).count();
         if (runningCommands.stream().anyMatch(command -> command.isOverdue && command.holdsAllSlots)) {
-            state.restrict(ServingState.BUSY);
+            state.restrict(ServingState.SCRIPT_BUSY);
         } else {
-            state.lift(ServingState.BUSY);
+            state.liftRestrictions(ServingState.SCRIPT_BUSY);
         }
     }
 

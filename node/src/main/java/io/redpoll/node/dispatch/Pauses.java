@@ -14,20 +14,20 @@ import java.util.function.IntPredicate;
 
 /// Sessions whose commands are held back. Safe for any thread. These commands wait:
 ///
-/// - writes, while a hand-over lets a replica catch up ([ServingState#PAUSED]);
+/// - writes, while a hand-over lets a replica catch up ([ServingState#PAUSED_FOR_HAND_OVER]);
 /// - commands on the shard's keys, while its master is unknown ([ServingState#BETWEEN_MASTERS]);
 /// - writes or all commands, during CLIENT PAUSE ([ServingState#WRITES_PAUSED], [ServingState#ALL_PAUSED]);
 /// - commands on keys that a slow command has locked ([ServingState#LONG_COMMAND]);
-/// - writes, while the process is shutting down ([ServingState#ENDING]);
+/// - writes, while the process is shutting down ([ServingState#SHUTTING_DOWN]);
 /// - writes, while the disk is far behind ([ServingState#DISK_BEHIND]);
 /// - commands on slots that other nodes are taking over ([ServingState#SLOTS_FROZEN]).
 public final class Pauses {
     private static final int CLIENT_PAUSE_MASK = ServingState.WRITES_PAUSED | ServingState.ALL_PAUSED;
-    private static final int HAND_OVER_PAUSE_MASK = ServingState.PAUSED | ServingState.BETWEEN_MASTERS;
+    private static final int HAND_OVER_PAUSE_MASK = ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS;
     private static final int ANY_PAUSE_MASK = HAND_OVER_PAUSE_MASK
             | CLIENT_PAUSE_MASK
             | ServingState.LONG_COMMAND
-            | ServingState.ENDING
+            | ServingState.SHUTTING_DOWN
             | ServingState.DISK_BEHIND
             | ServingState.SLOTS_FROZEN;
 
@@ -114,7 +114,7 @@ public final class Pauses {
     /// Lets the sessions continue. If another restriction still applies to a session, it waits again.
     public void end(int restriction) {
         if (state.is(restriction)) {
-            state.lift(restriction);
+            state.liftRestrictions(restriction);
             wakeAll();
             onRestrictionLifted.run();
         }

@@ -41,7 +41,7 @@ final class Route {
     private static final long MAP_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /// The restrictions with which the cluster counts as down.
-    private static final int CLUSTER_DOWN_MASK = ServingState.UNCOVERED | ServingState.CUT_OFF;
+    private static final int CLUSTER_DOWN_MASK = ServingState.SLOTS_UNCOVERED | ServingState.LEASE_EXPIRED;
 
     private Route() {}
 
@@ -59,7 +59,7 @@ final class Route {
     static @Nullable CommandException checkSlot(int slot, Command command, Session session, ServingState state) {
         // Restrictions are read first, because other threads change the map and then lift a restriction.
         int restrictions = state.restrictions();
-        var slots = state.slots();
+        var slots = state.slotMap();
         if (session.options().isLimitedToMovedSlots() && slots.stateOf(slot) != SlotState.MOVED_AWAY) {
             return CommandException.TRY_AGAIN;
         }
@@ -71,7 +71,7 @@ final class Route {
                 return down;
             }
         }
-        if (slots.isSettled(slot) || belongsToThisShard(slot, command, session, slots)) {
+        if (slots.isOwnedAndStable(slot) || belongsToThisShard(slot, command, session, slots)) {
             boolean isReplica = slots.isReplica() || (restrictions & ServingState.REPLICA) != 0;
             return isReplica ? checkOnReplica(restrictions, slot, command, session, state, slots) : null;
         }
@@ -130,11 +130,12 @@ final class Route {
     /// The error for a command on keys or shard channels while the cluster is down; null if it may run. [Admission]
     /// refuses the writes of a master that is cut off.
     static @Nullable CommandException checkClusterDown(int restrictions, Command command, ServingState state) {
-        boolean isUncovered = (restrictions & ServingState.UNCOVERED) != 0;
-        if (!isUncovered && (restrictions & (ServingState.CUT_OFF | ServingState.REPLICA)) != ServingState.CUT_OFF) {
+        boolean isUncovered = (restrictions & ServingState.SLOTS_UNCOVERED) != 0;
+        if (!isUncovered
+                && (restrictions & (ServingState.LEASE_EXPIRED | ServingState.REPLICA)) != ServingState.LEASE_EXPIRED) {
             return null;
         }
-        var config = state.whenDown();
+        var config = state.clusterDownConfig();
         if (command.has(Flag.PUBSUB) ? !config.allowsShardChannels() : !config.allowsReads()) {
             return CommandException.CLUSTER_DOWN;
         }
@@ -165,7 +166,7 @@ final class Route {
     /// A script cannot wait, because it may have written already.
     private static boolean shouldAwaitTransfer(int slot, Session session, SlotMap slots, ServingState state) {
         return slots.stateOf(slot) == SlotState.IMPORTING_ATOMICALLY
-                && state.awaitsTransfer()
+                && state.isAwaitingTransferredSlots()
                 && session.caller() == Caller.CLIENT;
     }
 
@@ -178,7 +179,7 @@ final class Route {
     /// admitted by ASKING, it may continue to wait.
     static @Nullable CommandException checkBlockedClient(
             int slot, Command command, Session session, ServingState state) {
-        var slots = state.slots();
+        var slots = state.slotMap();
         boolean isImporting = slots.stateOf(slot) == SlotState.IMPORTING && slots.isMaster();
         return isImporting ? null : checkSlot(slot, command, session, state);
     }
@@ -204,7 +205,7 @@ final class Route {
         if (slots.stateOf(slot).isImporting()) {
             return presentCount + missingCount > 1 ? CommandException.TRY_AGAIN : null;
         }
-        if (isReturningKey(command, session) && !state.isEmptied(slot)) {
+        if (isReturningKey(command, session) && !state.isMovingSlotEmpty(slot)) {
             return null;
         }
         return presentCount > 0 ? CommandException.TRY_AGAIN : askRedirect(slot, session, state, slots);
@@ -219,13 +220,13 @@ final class Route {
     /// Like [#checkSlot(int, Command, Session, ServingState)]. If the slot's keys are moving, the result also
     /// depends on which keys are here.
     static @Nullable CommandException checkKeys(MovingKeys keys, Command command, Session session, ServingState state) {
-        var slots = state.slots();
+        var slots = state.slotMap();
         var redirect = checkSlot(keys.slot(), command, session, state);
         if (redirect != null) {
             return redirect;
         }
         if (!slots.stateOf(keys.slot()).isMovingKeyByKey()) {
-            boolean isAtWrongNode = !slots.isOwnShard(keys.slot()) && keys.presentCount() == 0;
+            boolean isAtWrongNode = !slots.belongsToOwnShard(keys.slot()) && keys.presentCount() == 0;
             return isAtWrongNode && command.name.equals("migrate")
                     ? redirectToOwner(keys.slot(), slots, session, state)
                     : null;
@@ -237,8 +238,8 @@ final class Route {
         }
         if (outcome != null) {
             session.replyDependencies()
-                    .noteDataRead(
-                            state.masterPeriod()); // replicas must have the deletion of the keys first, see StrictGate
+                    .noteDataRead(state.masterGeneration()); // replicas must have the deletion of the keys first, see
+            // StrictGate
         }
         return outcome;
     }
@@ -250,14 +251,15 @@ final class Route {
     static @Nullable CommandException checkStillMaster(
             int restrictions, int slot, Command command, Session session, ServingState state, Journal journal) {
         if (session.caller() == Caller.MASTER) {
-            return (restrictions & ServingState.STANDS_STILL) == 0 ? null : RETRY_LATER;
+            return (restrictions & ServingState.ANY_WRITE_PAUSE) == 0 ? null : RETRY_LATER;
         }
         int others =
                 restrictions & ~ServingState.LONG_COMMAND; // a command that loads a library is a long command itself
-        if (others == (ServingState.CLUSTER | ServingState.REPLICA) && isLibraryForNewNode(command, state, journal)) {
+        if (others == (ServingState.CLUSTER_MODE | ServingState.REPLICA)
+                && isLibraryForNewNode(command, state, journal)) {
             return null;
         }
-        if ((restrictions & (ServingState.STANDS_STILL | ServingState.BETWEEN_MASTERS)) != 0) {
+        if ((restrictions & (ServingState.ANY_WRITE_PAUSE | ServingState.BETWEEN_MASTERS)) != 0) {
             return RETRY_LATER;
         }
         if ((restrictions & ServingState.REPLICA) == 0) {
@@ -276,9 +278,9 @@ final class Route {
     /// A forgotten node is not new. It would write in the epoch of its former master, whose own records it would
     /// then skip.
     private static boolean isLibraryForNewNode(Command command, ServingState state, Journal journal) {
-        var now = state.slots();
+        var now = state.slotMap();
         return command.name.startsWith("function|")
-                && now.shardOfNode(now.self()) == null
+                && now.shardOfNode(now.ownNodeId()) == null
                 && journal.epochs().epoch() == 0;
     }
 
@@ -286,23 +288,25 @@ final class Route {
             int slot, Session session, ServingState state, SlotMap slots) {
         var move = slots.move(slot);
         var target = move == null ? null : slots.shard(move.getTarget());
-        var master = target == null ? null : slots.master(target);
-        return master == null ? null : CommandException.ask(slot, state.address(master, session));
+        var master = target == null ? null : slots.masterOf(target);
+        return master == null ? null : CommandException.ask(slot, state.redirectAddress(master, session));
     }
 
     private static CommandException redirectToOwner(int slot, SlotMap slots, Session session, ServingState state) {
         var shard = slots.shardOfSlot(slot);
         if (shard == null) {
-            return slots.assignedSlots() == HashSlot.COUNT
+            return slots.assignedSlotCount() == HashSlot.COUNT
                     ? CommandException.CLUSTER_DOWN
                     : CommandException.SLOT_NOT_SERVED;
         }
-        var master = slots.master(shard);
-        if (master == null || master.getId().equals(slots.self())) {
+        var master = slots.masterOf(shard);
+        if (master == null || master.getId().equals(slots.ownNodeId())) {
             // The map names this node as the master, but no epoch has made it the master yet.
             return CommandException.CLUSTER_DOWN;
         }
-        var address = state.address(master, session);
-        return state.hasJustLeft(slot) ? CommandException.ask(slot, address) : CommandException.moved(slot, address);
+        var address = state.redirectAddress(master, session);
+        return state.hasSlotRecentlyLeft(slot)
+                ? CommandException.ask(slot, address)
+                : CommandException.moved(slot, address);
     }
 }

@@ -38,7 +38,7 @@ final class Router {
     }
 
     void beginBatch() {
-        mapSerial = state.slots().serial();
+        mapSerial = state.slotMap().instanceId();
     }
 
     /// The keys that [#addKeySlots] has found last.
@@ -131,7 +131,7 @@ final class Router {
     void requireStillMaster(int slot, Command command, Session session) {
         int restrictions = state.restrictions();
         if (!command.isWrite
-                || (restrictions & (ServingState.REPLICA | ServingState.LOADING | ServingState.STANDS_STILL)) == 0) {
+                || (restrictions & (ServingState.REPLICA | ServingState.LOADING | ServingState.ANY_WRITE_PAUSE)) == 0) {
             return;
         }
         var refused = Route.checkStillMaster(restrictions, slot, command, session, state, journal);
@@ -180,9 +180,9 @@ final class Router {
         if (!state.isClusterEnabled()) {
             return false;
         }
-        var slots = state.slots();
-        return slots.serial() != mapSerial
-                || !slots.isSettled(slot)
+        var slots = state.slotMap();
+        return slots.instanceId() != mapSerial
+                || !slots.isOwnedAndStable(slot)
                 || (state.is(ServingState.REPLICA) && slots.isMaster());
     }
 

@@ -363,7 +363,7 @@ final class ScriptDispatcher implements ScriptCalls {
     /// owner may already have the final copy.
     private boolean stillServesSlot(int slot, Command command) {
         return !state.isClusterEnabled()
-                || (!state.slots().isFrozen(slot) && Route.checkSlot(slot, command, session, state) == null);
+                || (!state.slotMap().isFrozen(slot) && Route.checkSlot(slot, command, session, state) == null);
     }
 
     /// While a slot is moving, a script may use its declared keys, which were checked before it began, and other keys
@@ -372,7 +372,7 @@ final class ScriptDispatcher implements ScriptCalls {
         if (isDeclared(key)) {
             return;
         }
-        var slots = state.slots();
+        var slots = state.slotMap();
         boolean isHere =
                 !slots.stateOf(key.slot()).isMovingKeyByKey() || access.keys().existsIn(session.db(), key);
         if (!isHere && Route.checkMovingKeys(key.slot(), command, session, state, slots, 0, 1) != null) {

@@ -32,7 +32,7 @@ final class SessionWatches {
         // Looked up before the key is watched: an expired key is removed now, which does not count as a change.
         long expiresAt = access.keys().expiresAt(key);
         if (transaction.watchedKeyCount() == 0) {
-            transaction.setWatchedMapVersion(state.slots().version());
+            transaction.setWatchedMapVersion(state.slotMap().version());
         }
         watches.watch(transaction, session.db(), key);
         if (expiresAt >= 0) {
@@ -71,7 +71,7 @@ final class SessionWatches {
 
     /// Whether a watched key may have changed on another node, because its slot moves or has moved there.
     boolean hasLostWatchedKey(Transaction transaction) {
-        var slots = state.slots();
+        var slots = state.slotMap();
         return transaction.watchedKeyCount() > 0
                 && transaction.watchedMapVersion() != slots.version()
                 && watches.anyWatchedKeyMatches(
@@ -81,7 +81,7 @@ final class SessionWatches {
     private boolean mayHaveChangedElsewhere(SlotMap slots, int database, Slice key) {
         int slot = key.slot();
         if (!slots.stateOf(slot).isMovingKeyByKey()) {
-            return !slots.isOwnShard(slot);
+            return !slots.belongsToOwnShard(slot);
         }
         return !heldSlots.holds(slot) || !access.keys().existsIn(database, key);
     }

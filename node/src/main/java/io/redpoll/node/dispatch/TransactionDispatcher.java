@@ -226,7 +226,7 @@ final class TransactionDispatcher {
             sessionWatches.addWatchedSlots(transaction.watchingTransaction());
             heldSlots.lockAdded();
         }
-        if (mayReplicate && state.is(ServingState.STANDS_STILL)) {
+        if (mayReplicate && state.is(ServingState.ANY_WRITE_PAUSE)) {
             throw Route.RETRY_LATER; // as for a write: the thread that stops writes takes and releases each lock
             // afterwards
         }

@@ -166,7 +166,7 @@ public final class HotKeysCommands implements Family {
             if (slots.get(slot)) {
                 throw CommandException.error("duplicate slot number " + slot);
             }
-            if (!state.slots().isOwnShard(slot)) {
+            if (!state.slotMap().belongsToOwnShard(slot)) {
                 throw CommandException.error("slot " + slot + " not handled by this node");
             }
             slots.set(slot);

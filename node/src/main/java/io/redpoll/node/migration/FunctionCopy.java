@@ -26,7 +26,7 @@ final class FunctionCopy {
     private static final int MESSAGE_BYTES_MAX = 1 << 20;
 
     /// Enough time to compile many libraries.
-    private static final int ANSWER_SECONDS_MAX = 60;
+    private static final int REPLY_TIMEOUT_SECONDS = 60;
 
     private FunctionCopy() {}
 
@@ -34,7 +34,8 @@ final class FunctionCopy {
     ///
     /// @param map a cluster map that contains the transfer
     /// @return the reason for the failure; empty on success
-    static String send(InternalClients internalClients, ManagedChannel target, ClusterMap map, SlotTransfer transfer)
+    static String sendFunctions(
+            InternalClients internalClients, ManagedChannel target, ClusterMap map, SlotTransfer transfer)
             throws InterruptedException {
         byte[] command;
         try {
@@ -44,7 +45,7 @@ final class FunctionCopy {
         }
         var answer = new CompletableFuture<SlotsReceived>();
         var requests = SlotReceiverGrpc.newStub(target)
-                .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .receive(new Answer(answer));
         requests.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
@@ -89,20 +90,20 @@ final class FunctionCopy {
         }
     }
 
-    private record Answer(CompletableFuture<SlotsReceived> received) implements StreamObserver<SlotsReceived> {
+    private record Answer(CompletableFuture<SlotsReceived> replyFuture) implements StreamObserver<SlotsReceived> {
         @Override
         public void onNext(SlotsReceived next) {
-            received.complete(next);
+            replyFuture.complete(next);
         }
 
         @Override
         public void onError(Throwable failure) {
-            received.completeExceptionally(failure);
+            replyFuture.completeExceptionally(failure);
         }
 
         @Override
         public void onCompleted() {
-            received.complete(SlotsReceived.newBuilder()
+            replyFuture.complete(SlotsReceived.newBuilder()
                     .setRefusal("the target has not answered")
                     .build());
         }

@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
 public final class KeyMigrator implements AutoCloseable {
     private static final long IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
     private static final long IDLE_CONNECTIONS_MAX = 64;
-    private static final long TURN_MS = 5;
-    private static final int GROUP_KEYS = 1000;
-    private static final int GROUP_BYTES = 16 << 20;
+    private static final long TRANSIT_POLL_MS = 5;
+    private static final int GROUP_KEYS_MAX = 1000;
+    private static final int GROUP_BYTES_MAX = 16 << 20;
 
     /// How often a group is sent. Writes wait from the second time on, but a script's undeclared keys can still
     /// change.
@@ -61,7 +61,7 @@ public final class KeyMigrator implements AutoCloseable {
     private static final String MASTER_MAY_HAVE_CHANGED = "TRYAGAIN The master may have changed during the migration";
 
     /// The memory of the values that all migrations are sending.
-    private static final AtomicLong PAYLOAD_BYTES = new AtomicLong();
+    private static final AtomicLong TOTAL_PAYLOAD_BYTES = new AtomicLong();
     private static final byte[] UNWATCH = bytes("UNWATCH");
     private static final byte[] WATCH = bytes("WATCH");
     private static final byte[] PTTL = bytes("PTTL");
@@ -86,17 +86,17 @@ public final class KeyMigrator implements AutoCloseable {
             int database,
             int targetDatabase,
             long timeoutMs,
-            boolean copy,
-            boolean replace,
+            boolean isCopy,
+            boolean isReplace,
             List<byte[]> credentials,
             List<byte[]> keys) {}
 
     /// The result of a migration.
     ///
     /// @param error the error reply for the client; null for none
-    /// @param moved whether any of the keys existed
+    /// @param anyKeyExisted whether any of the keys existed
     /// @param writtenPosition the journal position after the migration's last change on this node; 0 for none
-    record Outcome(@Nullable String error, boolean moved, long writtenPosition) {}
+    record Outcome(@Nullable String error, boolean anyKeyExisted, long writtenPosition) {}
 
     /// A key that is to be sent.
     private static final class Item {
@@ -109,7 +109,7 @@ public final class KeyMigrator implements AutoCloseable {
         long ttlMs;
 
         /// Whether the other server has a copy, and the key has not finished moving.
-        boolean accepted;
+        boolean isAcceptedByTarget;
 
         /// Whether the other server may have a copy although it has not said so: its reply is missing, or the
         /// copy could not be deleted.
@@ -123,14 +123,14 @@ public final class KeyMigrator implements AutoCloseable {
         }
 
         /// Gives up the copy on the other server, if there is one. In a moving slot, [KeysInDoubt] deletes it.
-        void leaveCopy() {
-            isUnconfirmed |= accepted;
-            accepted = false;
+        void abandonTargetCopy() {
+            isUnconfirmed |= isAcceptedByTarget;
+            isAcceptedByTarget = false;
         }
 
-        void release() {
+        void releasePayload() {
             if (payload != null) {
-                PAYLOAD_BYTES.addAndGet(-payload.capacity());
+                TOTAL_PAYLOAD_BYTES.addAndGet(-payload.capacity());
                 payload.release();
                 payload = null;
             }
@@ -141,9 +141,9 @@ public final class KeyMigrator implements AutoCloseable {
     private static final class Progress {
         final List<Item> items;
         /// The keys that stay in transit after their group has ended.
-        final List<byte[]> inDoubt = new ArrayList<>();
+        final List<byte[]> keysInDoubt = new ArrayList<>();
 
-        /// See [ServingState#masterPeriod()]; as it was when the migration began.
+        /// See [ServingState#masterGeneration()]; as it was when the migration began.
         final long masterPeriod;
 
         /// In a cluster, the slot of all keys.
@@ -152,16 +152,16 @@ public final class KeyMigrator implements AutoCloseable {
         /// Whether this node's shard owned the slot when the migration began.
         final boolean wasOwnSlot;
 
-        int done;
-        boolean moved;
+        int doneCount;
+        boolean anyKeyExisted;
 
         @Nullable
         String error;
 
         Progress(List<byte[]> keys, ServingState state) {
-            masterPeriod = state.masterPeriod();
+            masterPeriod = state.masterGeneration();
             slot = HashSlot.of(keys.getFirst());
-            wasOwnSlot = state.slots().isOwnShard(slot);
+            wasOwnSlot = state.slotMap().belongsToOwnShard(slot);
             items = keys.stream().map(Item::new).toList();
         }
     }
@@ -170,36 +170,36 @@ public final class KeyMigrator implements AutoCloseable {
     private static final class Refused extends Exception {
         private static final long serialVersionUID = 1;
 
-        final String text;
+        final String errorReply;
 
-        Refused(String text) {
-            super(text);
-            this.text = text;
+        Refused(String errorReply) {
+            super(errorReply);
+            this.errorReply = errorReply;
         }
     }
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final KeysInTransit keysInTransit;
     private final InternalClients internalClients;
     private final KeysInDoubt keysInDoubt;
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
-    private final Map<HostAndPort, MigrationTarget> idle = new ConcurrentHashMap<>();
-    private final HeapAccount idleHeap = HeapBudget.MIGRATIONS.openAccount(
+    private final Map<HostAndPort, MigrationTarget> idleConnections = new ConcurrentHashMap<>();
+    private final HeapAccount idleConnectionHeap = HeapBudget.MIGRATIONS.openAccount(
             Math.min(IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES, HeapBudget.MIGRATIONS.bytesMax() / 4));
 
     /// @param tls for connections to other servers
     public KeyMigrator(
-            ServingState state,
+            ServingState servingState,
             KeysInTransit keysInTransit,
             InternalClients internalClients,
             PeerChannels peers,
             TlsContext tls,
             ScheduledExecutorService timer) {
-        this.state = state;
+        this.servingState = servingState;
         this.keysInTransit = keysInTransit;
         this.internalClients = internalClients;
-        this.keysInDoubt = new KeysInDoubt(state, keysInTransit, peers);
+        this.keysInDoubt = new KeysInDoubt(servingState, keysInTransit, peers);
         this.tls = tls;
         this.timer = timer;
     }
@@ -214,22 +214,22 @@ public final class KeyMigrator implements AutoCloseable {
         try (client) {
             return run(options, client);
         } catch (Refused e) {
-            return failed(client, e.text);
+            return failedOutcome(client, e.errorReply);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            return failed(client, "IOERR error or timeout writing to target instance");
+            return failedOutcome(client, "IOERR error or timeout writing to target instance");
         }
     }
 
     private Outcome run(MigrateOptions options, InternalClient client) throws Refused, InterruptedException {
-        var progress = new Progress(options.keys(), state);
-        var idleConnection = idle.remove(options.target());
+        var progress = new Progress(options.keys(), servingState);
+        var idleConnection = idleConnections.remove(options.target());
         if (idleConnection != null) {
-            idleHeap.release(MigrationTarget.HEAP_BYTES);
+            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES);
             try {
                 return run(options, client, idleConnection, progress);
             } catch (SocketTimeoutException e) {
-                return failed(client, words(idleConnection));
+                return failedOutcome(client, ioErrorReply(idleConnection));
             } catch (IOException e) {
                 // The other server had closed the connection: tries again with a new one, as Redis does.
             }
@@ -238,22 +238,22 @@ public final class KeyMigrator implements AutoCloseable {
         try {
             target = MigrationTarget.connect(options.target(), tls, options.timeoutMs(), timer);
         } catch (SocketTimeoutException e) {
-            return failed(client, "IOERR error or timeout connecting to the client");
+            return failedOutcome(client, "IOERR error or timeout connecting to the client");
         } catch (IOException e) {
-            return failed(client, "IOERR error or timeout writing to target instance");
+            return failedOutcome(client, "IOERR error or timeout writing to target instance");
         }
         try {
             return run(options, client, target, progress);
         } catch (IOException e) {
-            return failed(client, words(target));
+            return failedOutcome(client, ioErrorReply(target));
         }
     }
 
-    private static String words(MigrationTarget target) {
+    private static String ioErrorReply(MigrationTarget target) {
         return "IOERR error or timeout " + (target.isReading() ? "reading to" : "writing to") + " target instance";
     }
 
-    private static Outcome failed(InternalClient client, String error) {
+    private static Outcome failedOutcome(InternalClient client, String error) {
         return new Outcome(error, false, client.writtenPosition());
     }
 
@@ -264,66 +264,67 @@ public final class KeyMigrator implements AutoCloseable {
         String refused;
         boolean isUsable = false;
         try {
-            target.timeoutMs(options.timeoutMs());
+            target.setTimeoutMs(options.timeoutMs());
             refused = sendHandshake(options, target);
-            while (refused == null && progress.inDoubt.isEmpty() && progress.done < progress.items.size()) {
+            while (refused == null && progress.keysInDoubt.isEmpty() && progress.doneCount < progress.items.size()) {
                 moveGroup(options, client, target, progress);
             }
-            if (refused == null && progress.error == null && progress.done < progress.items.size()) {
+            if (refused == null && progress.error == null && progress.doneCount < progress.items.size()) {
                 refused = MASTER_MAY_HAVE_CHANGED; // a key in doubt has ended the migration
             }
             isUsable = true;
         } finally {
-            if (!progress.inDoubt.isEmpty()) {
-                keysInDoubt.resolve(List.copyOf(progress.inDoubt), target);
-                progress.inDoubt.clear();
+            if (!progress.keysInDoubt.isEmpty()) {
+                keysInDoubt.deleteCopiesInBackground(List.copyOf(progress.keysInDoubt), target);
+                progress.keysInDoubt.clear();
             } else if (isUsable) {
-                keepIdle(options.target(), target);
+                keepConnectionForReuse(options.target(), target);
             } else {
                 target.close();
             }
         }
-        return new Outcome(refused == null ? progress.error : refused, progress.moved, client.writtenPosition());
+        return new Outcome(
+                refused == null ? progress.error : refused, progress.anyKeyExisted, client.writtenPosition());
     }
 
-    private void keepIdle(HostAndPort address, MigrationTarget target) {
-        if (!idleHeap.tryCharge(MigrationTarget.HEAP_BYTES)) {
+    private void keepConnectionForReuse(HostAndPort address, MigrationTarget target) {
+        if (!idleConnectionHeap.tryCharge(MigrationTarget.HEAP_BYTES)) {
             target.close();
             return;
         }
-        target.usedNow();
-        idle.merge(address, target, (before, now) -> {
+        target.markUsed();
+        idleConnections.merge(address, target, (before, now) -> {
             before.close();
-            idleHeap.release(MigrationTarget.HEAP_BYTES);
+            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES);
             return now;
         });
     }
 
     private void moveGroup(MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
             throws IOException, Refused, InterruptedException {
-        awaitTurn(options, progress.items.get(progress.done));
-        int end = progress.done + 1;
+        awaitBeginTransit(options, progress.items.get(progress.doneCount));
+        int end = progress.doneCount + 1;
         try {
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
-            ask(client, options.database(), UNWATCH);
-            long bytes = watchAndRead(client, options, progress.items.get(progress.done), 0);
-            while (bytes < GROUP_BYTES
-                    && isWithinLimit(PAYLOAD_BYTES.get())
+            runLocalCommand(client, options.database(), UNWATCH);
+            long bytes = watchAndRead(client, options, progress.items.get(progress.doneCount), 0);
+            while (bytes < GROUP_BYTES_MAX
+                    && isWithinPayloadLimit(TOTAL_PAYLOAD_BYTES.get())
                     && bytes <= MemoryCeiling.PROCESS.availableBytes()
                     && end < progress.items.size()
-                    && end < progress.done + GROUP_KEYS
+                    && end < progress.doneCount + GROUP_KEYS_MAX
                     && begin(options, progress.items.get(end))) {
                 bytes = watchAndRead(client, options, progress.items.get(end++), bytes);
             }
-            var group = progress.items.subList(progress.done, end);
+            var group = progress.items.subList(progress.doneCount, end);
             long beganNs = System.nanoTime();
-            var changed = trySend(options, client, target, group, progress);
+            var changed = sendAndDeleteUnchanged(options, client, target, group, progress);
             long firstAttemptMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-            target.timeoutMs(Math.min(options.timeoutMs(), FROZEN_TIMEOUT_MS + 2 * firstAttemptMs));
+            target.setTimeoutMs(Math.min(options.timeoutMs(), FROZEN_TIMEOUT_MS + 2 * firstAttemptMs));
             for (int attempt = 2; !changed.isEmpty(); attempt++) {
-                group.forEach(Item::release);
+                group.forEach(Item::releasePayload);
                 if (attempt > ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
-                    undo(options, target, changed, progress);
+                    rollBackCopies(options, target, changed, progress);
                     throw new SocketTimeoutException("the keys change faster than they can be sent");
                 }
                 // Frozen keys still expire, and one of them would fail each transaction that has all of them.
@@ -331,20 +332,20 @@ public final class KeyMigrator implements AutoCloseable {
                 changed = new ArrayList<>();
                 for (var part : parts) {
                     blockWritesAndReread(client, options, part);
-                    changed.addAll(trySend(options, client, target, part, progress));
+                    changed.addAll(sendAndDeleteUnchanged(options, client, target, part, progress));
                     part.forEach(item -> endAttempt(options, item));
                 }
             }
         } catch (Refused e) {
-            progress.items.subList(progress.done, end).forEach(Item::release); // the target may stall
-            undo(options, target, progress.items.subList(progress.done, end), progress);
+            progress.items.subList(progress.doneCount, end).forEach(Item::releasePayload); // the target may stall
+            rollBackCopies(options, target, progress.items.subList(progress.doneCount, end), progress);
             throw e;
         } finally {
-            for (var item : progress.items.subList(progress.done, end)) {
+            for (var item : progress.items.subList(progress.doneCount, end)) {
                 endAttempt(options, item);
-                if (item.isInTransit && !options.copy() && keysInDoubt.add(item.key)) {
-                    progress.inDoubt.add(item.key);
-                    item.accepted = false;
+                if (item.isInTransit && !options.isCopy() && keysInDoubt.addIfSlotIsLeaving(item.key)) {
+                    progress.keysInDoubt.add(item.key);
+                    item.isAcceptedByTarget = false;
                     item.isUnconfirmed = false;
                     item.isInTransit = false;
                 } else {
@@ -352,25 +353,25 @@ public final class KeyMigrator implements AutoCloseable {
                 }
             }
         }
-        progress.done = end;
-        target.timeoutMs(options.timeoutMs());
+        progress.doneCount = end;
+        target.setTimeoutMs(options.timeoutMs());
     }
 
     /// Sends watched keys, and deletes them here if none of them has changed.
     ///
     /// @return the keys that must be sent again
-    private List<Item> trySend(
+    private List<Item> sendAndDeleteUnchanged(
             MigrateOptions options, InternalClient client, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException, Refused, InterruptedException {
-        progress.moved |= items.stream().anyMatch(item -> item.payload != null);
-        var refused = send(options, target, items, progress);
+        progress.anyKeyExisted |= items.stream().anyMatch(item -> item.payload != null);
+        var refused = sendRestores(options, target, items, progress);
         progress.error = progress.error == null ? refused : progress.error;
-        var sent = items.stream().filter(item -> item.accepted).toList();
-        if (options.copy() || sent.isEmpty() || delete(client, options, sent)) {
-            sent.forEach(item -> item.accepted = false); // these copies must stay, whatever fails later
+        var sent = items.stream().filter(item -> item.isAcceptedByTarget).toList();
+        if (options.isCopy() || sent.isEmpty() || deleteIfUnchanged(client, options, sent)) {
+            sent.forEach(item -> item.isAcceptedByTarget = false); // these copies must stay, whatever fails later
             return List.of();
         }
-        if (mayBeReplaced(progress)) { // another attempt could overwrite newer values
+        if (mayHaveNewOwner(progress)) { // another attempt could overwrite newer values
             throw new Refused(MASTER_MAY_HAVE_CHANGED);
         }
         return sent;
@@ -379,7 +380,7 @@ public final class KeyMigrator implements AutoCloseable {
     /// Holds back the writes to some keys, and then watches and reads only these keys.
     private void blockWritesAndReread(InternalClient client, MigrateOptions options, List<Item> items)
             throws Refused, InterruptedException {
-        ask(client, options.database(), UNWATCH);
+        runLocalCommand(client, options.database(), UNWATCH);
         long bytes = 0;
         for (var item : items) {
             keysInTransit.freeze(options.database(), item.key);
@@ -389,13 +390,13 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Waits while another MIGRATE is sending the first key of this group. This cannot deadlock, because no other key
     /// is held while waiting: a group ends before any further key that another MIGRATE is sending.
-    private void awaitTurn(MigrateOptions options, Item first) throws IOException, InterruptedException {
+    private void awaitBeginTransit(MigrateOptions options, Item first) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
         while (!begin(options, first)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new SocketTimeoutException("another client is moving the key");
             }
-            Thread.sleep(TURN_MS);
+            Thread.sleep(TRANSIT_POLL_MS);
         }
     }
 
@@ -407,11 +408,11 @@ public final class KeyMigrator implements AutoCloseable {
     /// Frees the value, and lets writes to the key continue. The key stays in transit only if the other server may have
     /// a copy that is not final.
     private void endAttempt(MigrateOptions options, Item item) {
-        item.release();
+        item.releasePayload();
         if (item.isInTransit) {
             keysInTransit.unfreeze(options.database(), item.key);
         }
-        if (!item.accepted && !item.isUnconfirmed) {
+        if (!item.isAcceptedByTarget && !item.isUnconfirmed) {
             endTransit(options, item);
         }
     }
@@ -431,15 +432,15 @@ public final class KeyMigrator implements AutoCloseable {
             target.send(words);
             replies++;
         }
-        if (target.database() != options.targetDatabase()) {
+        if (target.selectedDatabase() != options.targetDatabase()) {
             target.send(List.of(SELECT, bytes(Integer.toString(options.targetDatabase()))));
             replies++;
         }
         String error = null;
         for (int i = 0; i < replies; i++) {
-            error = first(error, target.read());
+            error = firstError(error, target.readReply());
         }
-        target.database(error == null ? options.targetDatabase() : MigrationTarget.NONE);
+        target.setSelectedDatabase(error == null ? options.targetDatabase() : MigrationTarget.UNKNOWN_DATABASE);
         return error;
     }
 
@@ -449,61 +450,62 @@ public final class KeyMigrator implements AutoCloseable {
     /// @return that memory with the copy of this value
     private static long watchAndRead(InternalClient client, MigrateOptions options, Item item, long groupBytes)
             throws Refused, InterruptedException {
-        item.release();
-        ask(client, options.database(), WATCH, item.key);
-        item.ttlMs = number(ask(client, options.database(), PTTL, item.key));
-        var value = ask(client, options.database(), DUMP, item.key);
+        item.releasePayload();
+        runLocalCommand(client, options.database(), WATCH, item.key);
+        item.ttlMs = parseIntegerReply(runLocalCommand(client, options.database(), PTTL, item.key));
+        var value = runLocalCommand(client, options.database(), DUMP, item.key);
         item.payload = isNil(value) ? null : value.takeBuffer();
         if (item.payload == null) {
             return groupBytes;
         }
         int bytes = item.payload.capacity();
-        if (!isWithinLimit(PAYLOAD_BYTES.getAndAdd(bytes)) && groupBytes + bytes > SMALL_PAYLOAD_BYTES_MAX) {
+        if (!isWithinPayloadLimit(TOTAL_PAYLOAD_BYTES.getAndAdd(bytes))
+                && groupBytes + bytes > SMALL_PAYLOAD_BYTES_MAX) {
             throw new Refused("OOM migrations hold too much memory");
         }
         return groupBytes + bytes;
     }
 
     /// Whether another value may be added to those of all migrations. A target that does not read keeps them for long.
-    private static boolean isWithinLimit(long payloadBytes) {
+    private static boolean isWithinPayloadLimit(long payloadBytes) {
         long ceiling = MemoryCeiling.PROCESS.bytes();
         return ceiling == 0 || payloadBytes <= ceiling / 8;
     }
 
     /// Sends the keys that exist. Copies that were sent before are deleted if the key does not exist any more.
-    /// They are treated as in [#undo] if the other server refuses the new value.
-    private @Nullable String send(MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress)
-            throws IOException {
+    /// They are treated as in [#rollBackCopies] if the other server refuses the new value.
+    private @Nullable String sendRestores(
+            MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress) throws IOException {
         for (var item : items) {
             if (item.payload != null) {
                 item.isUnconfirmed = true;
-                restore(options, item, item.payload, target);
+                sendRestore(options, item, item.payload, target);
             }
         }
         String error = null;
-        var old = new ArrayList<Item>();
+        var outdatedCopies = new ArrayList<Item>();
         for (var item : items) {
-            var refused = item.payload == null ? null : first(null, target.read());
+            var refused = item.payload == null ? null : firstError(null, target.readReply());
             item.isUnconfirmed = false;
             error = error == null ? refused : error;
             if (item.payload != null && refused == null) {
-                item.accepted = true;
-            } else if (item.payload != null && options.replace()) {
-                item.leaveCopy();
-            } else if (item.accepted) {
-                old.add(item);
+                item.isAcceptedByTarget = true;
+            } else if (item.payload != null && options.isReplace()) {
+                item.abandonTargetCopy();
+            } else if (item.isAcceptedByTarget) {
+                outdatedCopies.add(item);
             }
         }
-        var refused = deleteCopies(target, old, progress);
+        var refused = deleteCopies(target, outdatedCopies, progress);
         return error == null ? refused : error;
     }
 
     /// Deletes the copies of keys that stay here. With REPLACE, a copy may be the only one: the other server may
     /// be this node, or may send the same key here. So it is left, as in Redis.
-    private void undo(MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress)
+    private void rollBackCopies(MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
-        if (options.replace()) {
-            items.forEach(Item::leaveCopy);
+        if (options.isReplace()) {
+            items.forEach(Item::abandonTargetCopy);
         } else {
             deleteCopies(target, items, progress);
         }
@@ -512,12 +514,12 @@ public final class KeyMigrator implements AutoCloseable {
     /// Deletes the copies on the other server, because this node keeps the keys or because they no longer exist.
     private @Nullable String deleteCopies(MigrationTarget target, List<Item> items, Progress progress)
             throws IOException {
-        var copies = items.stream().filter(item -> item.accepted).toList();
-        if (mayBeReplaced(progress)) {
-            copies.forEach(Item::leaveCopy);
+        var copies = items.stream().filter(item -> item.isAcceptedByTarget).toList();
+        if (mayHaveNewOwner(progress)) {
+            copies.forEach(Item::abandonTargetCopy);
             return null;
         }
-        boolean isCluster = state.is(ServingState.CLUSTER);
+        boolean isCluster = servingState.is(ServingState.CLUSTER_MODE);
         for (var item : copies) {
             if (isCluster) {
                 target.send(List.of(ASKING));
@@ -527,53 +529,53 @@ public final class KeyMigrator implements AutoCloseable {
         String error = null;
         for (var item : copies) {
             if (isCluster) {
-                target.read(); // an error if the other server is in no cluster, which does not matter
+                target.readReply(); // an error if the other server is in no cluster, which does not matter
             }
-            var reply = target.read();
-            error = first(error, reply);
+            var reply = target.readReply();
+            error = firstError(error, reply);
             item.isUnconfirmed = reply.startsWith("-");
-            item.accepted = false;
+            item.isAcceptedByTarget = false;
         }
         return error;
     }
 
     /// Whether another master or a migration of the whole slot may have moved the same keys since this migration
     /// began. The other server may then have the only copies.
-    private boolean mayBeReplaced(Progress progress) {
-        return state.masterPeriod() != progress.masterPeriod
-                || (progress.wasOwnSlot && !state.slots().isServed(progress.slot))
-                || state.is(ServingState.REPLICA | ServingState.CUT_OFF | ServingState.NO_QUORUM);
+    private boolean mayHaveNewOwner(Progress progress) {
+        return servingState.masterGeneration() != progress.masterPeriod
+                || (progress.wasOwnSlot && !servingState.slotMap().isServed(progress.slot))
+                || servingState.is(ServingState.REPLICA | ServingState.LEASE_EXPIRED | ServingState.NO_QUORUM);
     }
 
-    private void restore(MigrateOptions options, Item item, ByteBuf payload, MigrationTarget target)
+    private void sendRestore(MigrateOptions options, Item item, ByteBuf payload, MigrationTarget target)
             throws IOException {
-        boolean isCluster = state.is(ServingState.CLUSTER);
+        boolean isCluster = servingState.is(ServingState.CLUSTER_MODE);
         var before = List.of(
                 isCluster ? RESTORE_ASKING : RESTORE,
                 item.key,
                 bytes(Long.toString(item.ttlMs < 0 ? 0 : Math.max(1, item.ttlMs))));
-        target.send(before, payload, options.replace() || item.accepted ? List.of(REPLACE) : List.of());
+        target.send(before, payload, options.isReplace() || item.isAcceptedByTarget ? List.of(REPLACE) : List.of());
     }
 
     /// Deletes the keys that were sent; returns false if one of them has changed meanwhile.
-    private static boolean delete(InternalClient client, MigrateOptions options, List<Item> items)
+    private static boolean deleteIfUnchanged(InternalClient client, MigrateOptions options, List<Item> items)
             throws Refused, InterruptedException {
-        ask(client, options.database(), MULTI);
+        runLocalCommand(client, options.database(), MULTI);
         for (var item : items) {
-            ask(client, options.database(), DEL, item.key);
+            runLocalCommand(client, options.database(), DEL, item.key);
         }
-        var reply = ask(client, options.database(), EXEC);
+        var reply = runLocalCommand(client, options.database(), EXEC);
         return !isNil(reply);
     }
 
-    private static @Nullable String first(@Nullable String error, String reply) {
+    private static @Nullable String firstError(@Nullable String error, String reply) {
         if (error != null || !reply.startsWith("-")) {
             return error;
         }
         return "ERR Target instance replied with error: " + reply.substring(1);
     }
 
-    private static RespWriter ask(InternalClient client, int database, byte[]... words)
+    private static RespWriter runLocalCommand(InternalClient client, int database, byte[]... words)
             throws Refused, InterruptedException {
         client.commandBuffer().array(words.length);
         for (var word : words) {
@@ -593,24 +595,24 @@ public final class KeyMigrator implements AutoCloseable {
         return text.length() > 1 && text.at(1) == '-';
     }
 
-    private static long number(RespWriter reply) {
+    private static long parseIntegerReply(RespWriter reply) {
         return new Slice().point(reply.address() + 1, reply.size() - 3).toLong();
     }
 
     /// Closes connections that were not used for some time. Called periodically.
-    public void closeIdle() {
+    public void closeIdleConnections() {
         long now = System.nanoTime();
-        idle.forEach((address, target) -> {
-            if (now - target.usedAtNs() > IDLE_NS_MAX) {
+        idleConnections.forEach((address, target) -> {
+            if (now - target.lastUsedAtNs() > IDLE_NS_MAX) {
                 closeIfIdle(address, target);
             }
         });
     }
 
     private void closeIfIdle(HostAndPort address, MigrationTarget target) {
-        if (idle.remove(address, target)) {
+        if (idleConnections.remove(address, target)) {
             target.close();
-            idleHeap.release(MigrationTarget.HEAP_BYTES);
+            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES);
         }
     }
 
@@ -621,6 +623,6 @@ public final class KeyMigrator implements AutoCloseable {
     @Override
     public void close() {
         keysInDoubt.close();
-        idle.forEach(this::closeIfIdle);
+        idleConnections.forEach(this::closeIfIdle);
     }
 }

@@ -20,8 +20,8 @@ final class KeySelection implements SnapshotSink {
 
     private final long hashMin;
     private final MigrationBuffer buffer;
-    private final List<byte[]> postponed = new ArrayList<>();
-    private final List<byte[]> large = new ArrayList<>();
+    private final List<byte[]> postponedKeys = new ArrayList<>();
+    private final List<byte[]> largeKeys = new ArrayList<>();
 
     /// @param hashMin keys with a lower hash, unsigned, are skipped, because they were selected before
     KeySelection(long hashMin, MigrationBuffer buffer) {
@@ -31,47 +31,47 @@ final class KeySelection implements SnapshotSink {
 
     @Override
     public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        if (isNew(key) && !omits(key, value.length() > SMALL_VALUE_BYTES_MAX)) {
+        if (isNotYetSelected(key) && !omitIfNeeded(key, value.length() > SMALL_VALUE_BYTES_MAX)) {
             buffer.string(database, key, value, expiresAtMs, mark);
         }
     }
 
     @Override
     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        if (isNew(key) && !omits(key, value.isLargerThan(SMALL_VALUE_BYTES_MAX))) {
+        if (isNotYetSelected(key) && !omitIfNeeded(key, value.isLargerThan(SMALL_VALUE_BYTES_MAX))) {
             buffer.elements(database, key, value, expiresAtMs, mark);
         }
     }
 
-    private boolean isNew(Slice key) {
+    private boolean isNotYetSelected(Slice key) {
         return hashMin == 0 || Long.compareUnsigned(key.hash(), hashMin) >= 0;
     }
 
-    private boolean omits(Slice key, boolean isLarge) {
+    private boolean omitIfNeeded(Slice key, boolean isLarge) {
         boolean omits = (isLarge || buffer.isFull()) && key.length() <= NAME_BYTES_MAX;
         if (omits) {
-            (isLarge ? large : postponed).add(key.toBytes());
+            (isLarge ? largeKeys : postponedKeys).add(key.toBytes());
         }
         return omits;
     }
 
     @Override
     public boolean isFull() {
-        return buffer.isFull() || !large.isEmpty();
+        return buffer.isFull() || !largeKeys.isEmpty();
     }
 
     /// The keys with small values for which the buffer had no room.
-    List<byte[]> postponed() {
-        return postponed;
+    List<byte[]> postponedKeys() {
+        return postponedKeys;
     }
 
     /// The keys whose values should be copied in parts.
-    List<byte[]> large() {
-        return large;
+    List<byte[]> largeKeys() {
+        return largeKeys;
     }
 
     /// All keys that were not added to the buffer.
-    List<byte[]> omitted() {
-        return Stream.concat(postponed.stream(), large.stream()).toList();
+    List<byte[]> omittedKeys() {
+        return Stream.concat(postponedKeys.stream(), largeKeys.stream()).toList();
     }
 }

@@ -34,28 +34,28 @@ final class KeysInDoubt implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(KeysInDoubt.class.getName());
 
     /// How often to look whether the move has ended, or the target's shard has another master.
-    private static final int CHECK_MS = 200;
+    private static final int CHECK_INTERVAL_MS = 200;
 
     /// The approximate heap overhead of a key, in addition to the copies of its name.
-    private static final int KEY_BYTES = 160;
+    private static final int KEY_OVERHEAD_BYTES = 160;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final KeysInTransit keysInTransit;
     private final PeerChannels peers;
-    private final HeapAccount heap = HeapBudget.MIGRATIONS.openAccount();
+    private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount();
     private volatile boolean isClosed;
 
-    KeysInDoubt(ServingState state, KeysInTransit keysInTransit, PeerChannels peers) {
-        this.state = state;
+    KeysInDoubt(ServingState servingState, KeysInTransit keysInTransit, PeerChannels peers) {
+        this.servingState = servingState;
         this.keysInTransit = keysInTransit;
         this.peers = peers;
     }
 
-    /// Marks a key in transit as in doubt. [#resolve] must follow.
+    /// Marks a key in transit as in doubt. [#deleteCopiesInBackground] must follow.
     ///
     /// @return false if its slot is not leaving this node, so that no client is redirected to the copy
-    boolean add(byte[] key) {
-        boolean isLeaving = leaving(HashSlot.of(key)) != null;
+    boolean addIfSlotIsLeaving(byte[] key) {
+        boolean isLeaving = outgoingMoveOf(HashSlot.of(key)) != null;
         if (isLeaving) {
             keysInTransit.markInDoubt(SlotReceiver.DATABASE, key);
         }
@@ -66,33 +66,36 @@ final class KeysInDoubt implements AutoCloseable {
     ///
     /// @param keys added keys, all of one slot
     /// @param connection the connection over which they were sent; this object closes it
-    void resolve(List<byte[]> keys, MigrationTarget connection) {
-        var move = leaving(HashSlot.of(keys.getFirst()));
+    void deleteCopiesInBackground(List<byte[]> keys, MigrationTarget connection) {
+        var move = outgoingMoveOf(HashSlot.of(keys.getFirst()));
         long bytes = MigrationTarget.HEAP_BYTES
-                + keys.stream().mapToLong(key -> KEY_BYTES + 2L * key.length).sum();
-        heap.charge(bytes); // above the limit, the next MIGRATE is refused
+                + keys.stream()
+                        .mapToLong(key -> KEY_OVERHEAD_BYTES + 2L * key.length)
+                        .sum();
+        heapAccount.charge(bytes); // above the limit, the next MIGRATE is refused
         Thread.ofVirtual().name("keys in doubt").start(() -> {
             try (connection) {
                 if (move != null) {
-                    resolve(move, keys, connection);
+                    deleteCopiesUntilDone(move, keys, connection);
                 }
             } catch (InterruptedException closing) {
                 Thread.currentThread().interrupt();
             } finally {
-                heap.release(bytes);
+                heapAccount.release(bytes);
                 keys.forEach(key -> keysInTransit.remove(SlotReceiver.DATABASE, key));
             }
         });
     }
 
-    private void resolve(SlotMove move, List<byte[]> keys, MigrationTarget connection) throws InterruptedException {
-        var receiver = target(move);
-        while (isTarget(receiver, move) && !connection.awaitEnd(CHECK_MS)) {
+    private void deleteCopiesUntilDone(SlotMove move, List<byte[]> keys, MigrationTarget connection)
+            throws InterruptedException {
+        var receiver = targetMasterOf(move);
+        while (isStillTarget(receiver, move) && !connection.awaitPeerClose(CHECK_INTERVAL_MS)) {
             Thread.sleep(1); // a server that keeps sending would otherwise keep the carrier of this virtual thread
         }
         boolean isLogged = false;
-        for (var target = target(move); target != null; target = target(move)) {
-            var refusal = delete(target, move, keys);
+        for (var target = targetMasterOf(move); target != null; target = targetMasterOf(move)) {
+            var refusal = requestDeletion(target, move, keys);
             if (refusal.isEmpty()) {
                 return;
             }
@@ -103,7 +106,7 @@ final class KeysInDoubt implements AutoCloseable {
                         "Slot {0} cannot finish moving until the target has deleted {1} keys of a failed MIGRATE: {2}",
                         new Object[] {Integer.toString(move.getSlot()), Integer.toString(keys.size()), refusal});
             }
-            Thread.sleep(CHECK_MS);
+            Thread.sleep(CHECK_INTERVAL_MS);
         }
         LOG.log(
                 Level.WARNING,
@@ -112,8 +115,8 @@ final class KeysInDoubt implements AutoCloseable {
     }
 
     /// Returns why the copies may still exist; empty if they are deleted.
-    private String delete(NodeEntry target, SlotMove move, List<byte[]> keys) throws InterruptedException {
-        var slots = state.slots();
+    private String requestDeletion(NodeEntry target, SlotMove move, List<byte[]> keys) throws InterruptedException {
+        var slots = servingState.slotMap();
         var source = slots.shard(move.getSource());
         if (source == null || !slots.isMaster()) {
             return "this node is no longer the master";
@@ -127,9 +130,9 @@ final class KeysInDoubt implements AutoCloseable {
                             .setSourceEpoch(source.getEpoch())
                             .addAllKeys(keys.stream().map(ByteString::copyFrom).toList())
                             .build());
-            while (isTarget(target, move)) {
+            while (isStillTarget(target, move)) {
                 try {
-                    return reply.get(CHECK_MS, TimeUnit.MILLISECONDS).getRefusal();
+                    return reply.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS).getRefusal();
                 } catch (TimeoutException silent) {
                     // The request may still take effect.
                 }
@@ -142,8 +145,8 @@ final class KeysInDoubt implements AutoCloseable {
         }
     }
 
-    private boolean isTarget(@Nullable NodeEntry node, SlotMove move) {
-        var now = target(move);
+    private boolean isStillTarget(@Nullable NodeEntry node, SlotMove move) {
+        var now = targetMasterOf(move);
         return node != null
                 && now != null
                 && now.getId().equals(node.getId())
@@ -151,14 +154,14 @@ final class KeysInDoubt implements AutoCloseable {
     }
 
     /// The master that gets the slot; null if this node does not take part in the move any more.
-    private @Nullable NodeEntry target(SlotMove move) {
-        var slots = state.slots();
+    private @Nullable NodeEntry targetMasterOf(SlotMove move) {
+        var slots = servingState.slotMap();
         var shard = slots.shard(move.getTarget());
-        return shard == null || isClosed || !move.equals(leaving(move.getSlot())) ? null : slots.master(shard);
+        return shard == null || isClosed || !move.equals(outgoingMoveOf(move.getSlot())) ? null : slots.masterOf(shard);
     }
 
-    private @Nullable SlotMove leaving(int slot) {
-        var slots = state.slots();
+    private @Nullable SlotMove outgoingMoveOf(int slot) {
+        var slots = servingState.slotMap();
         return slots.isMaster() && slots.stateOf(slot) == SlotState.MIGRATING ? slots.move(slot) : null;
     }
 

@@ -25,8 +25,8 @@ import java.util.logging.Logger;
 /// MIGRATE, which moves keys to another server.
 public final class MigrateCommands implements Family {
     private static final Logger LOG = Logger.getLogger(MigrateCommands.class.getName());
-    private static final int KEY_AT = 3;
-    private static final int OPTIONS_AT = 6;
+    private static final int KEY_INDEX = 3;
+    private static final int FIRST_OPTION_INDEX = 6;
     private static final int PORT_MAX = 65_535;
     private static final long DEFAULT_TIMEOUT_MS = 1000;
 
@@ -34,17 +34,17 @@ public final class MigrateCommands implements Family {
     private static final long TIMEOUT_MS_MAX = TimeUnit.MINUTES.toMillis(5);
 
     /// The approximate heap memory of a migration, without the names of its keys.
-    private static final int MIGRATION_BYTES = 256 << 10;
+    private static final int MIGRATION_HEAP_BYTES = 256 << 10;
 
-    private final KeyMigrator migrations;
+    private final KeyMigrator keyMigrator;
     private final LongSupplier masterPeriod;
 
     /// Migrations continue if their clients disconnect, so nothing else limits them.
-    private final HeapAccount heap = HeapBudget.MIGRATIONS.openAccount();
+    private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount();
 
     /// @param masterPeriod supplies the number of this node's period as master
-    public MigrateCommands(KeyMigrator migrations, LongSupplier masterPeriod) {
-        this.migrations = migrations;
+    public MigrateCommands(KeyMigrator keyMigrator, LongSupplier masterPeriod) {
+        this.keyMigrator = keyMigrator;
         this.masterPeriod = masterPeriod;
     }
 
@@ -66,8 +66,8 @@ public final class MigrateCommands implements Family {
     ///
     /// Other clients need not wait: a key that they change before it is deleted is sent again.
     void migrate(Call call) {
-        long bytes = MIGRATION_BYTES + call.requireArgumentsFitHeap(1);
-        var options = read(call);
+        long bytes = MIGRATION_HEAP_BYTES + call.requireArgumentsFitHeap(1);
+        var options = parseOptions(call);
         if (!call.mayBlockSession()) {
             throw CommandException.error("MIGRATE is not allowed in transactions and scripts");
         }
@@ -75,7 +75,7 @@ public final class MigrateCommands implements Family {
             call.reply().simple("NOKEY");
             return;
         }
-        if (!heap.tryCharge(bytes)) {
+        if (!heapAccount.tryCharge(bytes)) {
             throw CommandException.error("too many keys are being migrated, try again later");
         }
         var session = call.session();
@@ -84,14 +84,14 @@ public final class MigrateCommands implements Family {
         MigrationThreads.POOL.execute(() -> {
             var outcome = run(options);
             session.connection().execute(() -> {
-                heap.release(bytes);
+                heapAccount.release(bytes);
                 session.replyDependencies()
                         .noteWrittenPosition(
                                 Math.max(session.replyDependencies().writtenPosition(), outcome.writtenPosition()));
                 session.replyDependencies().noteDataRead(masterPeriodAtStart);
                 session.replyAndWake(reply -> {
                     if (outcome.error() == null) {
-                        reply.simple(outcome.moved() ? "OK" : "NOKEY");
+                        reply.simple(outcome.anyKeyExisted() ? "OK" : "NOKEY");
                     } else {
                         reply.error(outcome.error());
                     }
@@ -102,7 +102,7 @@ public final class MigrateCommands implements Family {
 
     private KeyMigrator.Outcome run(KeyMigrator.MigrateOptions options) {
         try {
-            return migrations.run(options);
+            return keyMigrator.run(options);
         } catch (RuntimeException | AssertionError bug) {
             LOG.log(Level.SEVERE, "MIGRATE failed", bug);
             return new KeyMigrator.Outcome(CommandException.INTERNAL.getMessage(), false, 0);
@@ -111,9 +111,9 @@ public final class MigrateCommands implements Family {
 
     /// Finds the keys of MIGRATE: the key argument or, if that is empty, the arguments after KEYS.
     private static boolean keysOfMigrate(Arguments call, KeyPositions into) {
-        int word = keysWord(call);
-        if (!call.at(KEY_AT).isEmpty()) {
-            into.add(KEY_AT, KeyAccess.TAKES);
+        int word = indexOfKeysOption(call);
+        if (!call.at(KEY_INDEX).isEmpty()) {
+            into.add(KEY_INDEX, KeyAccess.TAKES);
             return true;
         }
         for (int i = word + 1; word > 0 && i < call.count(); i++) {
@@ -123,8 +123,8 @@ public final class MigrateCommands implements Family {
     }
 
     /// The index of the word KEYS, 0 if it is missing. The arguments of AUTH are not options.
-    private static int keysWord(Arguments call) {
-        for (int i = OPTIONS_AT; i < call.count(); i++) {
+    private static int indexOfKeysOption(Arguments call) {
+        for (int i = FIRST_OPTION_INDEX; i < call.count(); i++) {
             if (call.at(i).is("AUTH")) {
                 i++;
             } else if (call.at(i).is("AUTH2")) {
@@ -147,12 +147,12 @@ public final class MigrateCommands implements Family {
         return false;
     }
 
-    private static KeyMigrator.MigrateOptions read(Call call) {
+    private static KeyMigrator.MigrateOptions parseOptions(Call call) {
         boolean copy = false;
         boolean replace = false;
         List<byte[]> credentials = List.of();
-        var keys = new ArrayList<>(List.of(call.at(KEY_AT).toBytes()));
-        for (int i = OPTIONS_AT; i < call.count(); i++) {
+        var keys = new ArrayList<>(List.of(call.at(KEY_INDEX).toBytes()));
+        for (int i = FIRST_OPTION_INDEX; i < call.count(); i++) {
             var word = call.at(i);
             int more = call.count() - 1 - i;
             if (word.is("COPY")) {
@@ -167,7 +167,7 @@ public final class MigrateCommands implements Family {
                 call.markSecret(i + 2);
                 credentials = List.of(call.at(++i).toBytes(), call.at(++i).toBytes());
             } else if (word.is("KEYS")) {
-                if (!call.at(KEY_AT).isEmpty()) {
+                if (!call.at(KEY_INDEX).isEmpty()) {
                     throw CommandException.error(
                             "When using MIGRATE KEYS option, the key argument must be set to the empty string");
                 }

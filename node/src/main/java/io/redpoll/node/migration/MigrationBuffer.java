@@ -26,84 +26,85 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     private static final int PIECE_BYTES = 256 << 10;
 
     /// This many pieces are always allowed, so that slots can move away from a node that is short of memory.
-    private static final int UNCHECKED_PIECES = 16;
+    private static final int ALWAYS_ALLOWED_PIECES = 16;
 
     /// The limit if there is no ceiling. Commands repeat their key, so they may be far larger than their value.
     private static final long BYTES_MAX =
             Math.max(Integer.MAX_VALUE, ProcessMemoryLimit.ofMachine().bytes() / 3);
 
-    private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-    private final KeyCommandWriter keys = new KeyCommandWriter(text, this::endIfFull);
-    private final Queue<ByteBuf> full = new ArrayDeque<>();
+    private final RespWriter currentPiece = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+    private final KeyCommandWriter keyCommandWriter = new KeyCommandWriter(currentPiece, this::endPieceIfFull);
+    private final Queue<ByteBuf> fullPieces = new ArrayDeque<>();
     private final MemoryCeiling ceiling;
-    private final MemoryReservation room;
+    private final MemoryReservation memoryReservation;
     private long addedBytes;
-    private long fullBytes;
+    private long fullPieceBytes;
 
     MigrationBuffer(MemoryCeiling ceiling) {
         this.ceiling = ceiling;
-        this.room = new MemoryReservation(ceiling);
-        text.setGrowthCheck(bytes -> requireRoom(bytes - text.size()));
+        this.memoryReservation = new MemoryReservation(ceiling);
+        currentPiece.setGrowthCheck(bytes -> requireRoom(bytes - currentPiece.size()));
     }
 
     /// Adds a command in RESP.
-    void add(long address, int length) {
-        text.raw(address, length);
+    void addCommand(long address, int length) {
+        currentPiece.raw(address, length);
         addedBytes += length;
-        endIfFull();
+        endPieceIfFull();
     }
 
-    /// The bytes of all calls of [#add(long, int)].
+    /// The bytes of all calls of [#addCommand(long, int)].
     long addedBytes() {
         return addedBytes;
     }
 
     /// Adds an UNLINK, which deletes the target's copy of a key before the key is sent again.
-    void unlink(byte[] name) {
-        text.array(2);
-        text.bulk(UNLINK);
-        text.bulk(name);
+    void addUnlink(byte[] name) {
+        currentPiece.array(2);
+        currentPiece.bulk(UNLINK);
+        currentPiece.bulk(name);
     }
 
     @Override
     public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        keys.string(database, key, value, expiresAtMs, mark);
-        endIfFull();
+        keyCommandWriter.string(database, key, value, expiresAtMs, mark);
+        endPieceIfFull();
     }
 
     @Override
     public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        keys.elements(database, key, value, expiresAtMs, mark);
-        endIfFull();
+        keyCommandWriter.elements(database, key, value, expiresAtMs, mark);
+        endPieceIfFull();
     }
 
     /// Begins to add a large value in parts, each of which fills the buffer.
-    PartialCopy partialCopy(Slice key, Access access) {
-        return new PartialCopy(key, access, PIECE_BYTES, text, this::endIfFull);
+    PartialCopy beginPartialCopy(Slice key, Access access) {
+        return new PartialCopy(key, access, PIECE_BYTES, currentPiece, this::endPieceIfFull);
     }
 
-    private void endIfFull() {
-        if (text.size() >= PIECE_BYTES) {
-            fullBytes += text.size();
-            full.add(text.takeBuffer());
+    private void endPieceIfFull() {
+        if (currentPiece.size() >= PIECE_BYTES) {
+            fullPieceBytes += currentPiece.size();
+            fullPieces.add(currentPiece.takeBuffer());
             requireRoom(PIECE_BYTES);
-            text.reserve(PIECE_BYTES + PIECE_BYTES / 4); // so that it need not grow, unless its last command is large
+            currentPiece.reserve(
+                    PIECE_BYTES + PIECE_BYTES / 4); // so that it need not grow, unless its last command is large
         }
     }
 
     /// Whether the commands for a value of this size are likely to fit. They are often larger than the value.
     boolean hasRoom(long valueBytes) {
         long bytes = 3 * valueBytes + PIECE_BYTES;
-        return fullBytes + bytes <= BYTES_MAX && !ceiling.isNearCeiling() && bytes <= ceiling.availableBytes();
+        return fullPieceBytes + bytes <= BYTES_MAX && !ceiling.isNearCeiling() && bytes <= ceiling.availableBytes();
     }
 
     private void requireRoom(long bytes) {
-        room.close();
-        if ((fullBytes + bytes) / PIECE_BYTES > UNCHECKED_PIECES
-                && (fullBytes > BYTES_MAX
+        memoryReservation.close();
+        if ((fullPieceBytes + bytes) / PIECE_BYTES > ALWAYS_ALLOWED_PIECES
+                && (fullPieceBytes > BYTES_MAX
                         || ceiling.isNearCeiling()
                         || bytes > ceiling.availableBytes()
-                        || !room.tryGrowTo(bytes))) {
+                        || !memoryReservation.tryGrowTo(bytes))) {
             var reason = "not enough memory to copy a large value";
             throw new UncheckedIOException(reason, new IOException(reason));
         }
@@ -111,24 +112,24 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
 
     @Override
     public boolean isFull() {
-        return !full.isEmpty();
+        return !fullPieces.isEmpty();
     }
 
     /// Returns the next piece, which the caller must release; null if there is none.
     @Nullable
-    ByteBuf take() {
-        room.close();
-        var piece = full.poll();
+    ByteBuf takePiece() {
+        memoryReservation.close();
+        var piece = fullPieces.poll();
         if (piece == null) {
-            return text.takeBuffer();
+            return currentPiece.takeBuffer();
         }
-        fullBytes -= piece.readableBytes();
+        fullPieceBytes -= piece.readableBytes();
         return piece;
     }
 
     @Override
     public void close() {
-        for (var piece = take(); piece != null; piece = take()) {
+        for (var piece = takePiece(); piece != null; piece = takePiece()) {
             piece.release();
         }
     }

@@ -19,7 +19,7 @@ import jdk.net.ExtendedSocketOptions;
 /// A connection to the server that keys move to. Blocks, and is used by one thread at a time.
 final class MigrationTarget implements AutoCloseable {
     /// No database was selected yet, or it is unknown which one.
-    static final int NONE = -1;
+    static final int UNKNOWN_DATABASE = -1;
 
     /// The approximate heap memory of a connection, with its buffers and TLS.
     static final int HEAP_BYTES = 112 << 10;
@@ -31,21 +31,21 @@ final class MigrationTarget implements AutoCloseable {
     private static final int KEEP_ALIVE_PROBES = 127;
 
     private static final int LINE_BYTES_MAX = 4096;
-    private static final int PART_BYTES = 1 << 20;
+    private static final int WRITE_CHUNK_BYTES = 1 << 20;
     private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(8 << 10, 64 << 10);
 
     /// The connection below TLS, if there is TLS.
-    private final Socket plain;
+    private final Socket tcpSocket;
 
     private final RespClient client;
     private final ScheduledExecutorService timer;
     private long timeoutMs;
-    private int database = NONE;
-    private boolean reading;
-    private volatile long usedAtNs;
+    private int selectedDatabase = UNKNOWN_DATABASE;
+    private boolean isReading;
+    private volatile long lastUsedAtNs;
 
-    private MigrationTarget(Socket plain, RespClient client, long timeoutMs, ScheduledExecutorService timer) {
-        this.plain = plain;
+    private MigrationTarget(Socket tcpSocket, RespClient client, long timeoutMs, ScheduledExecutorService timer) {
+        this.tcpSocket = tcpSocket;
         this.client = client;
         this.timeoutMs = timeoutMs;
         this.timer = timer;
@@ -71,36 +71,36 @@ final class MigrationTarget implements AutoCloseable {
     }
 
     /// Sets how long each step may take.
-    void timeoutMs(long milliseconds) throws IOException {
+    void setTimeoutMs(long milliseconds) throws IOException {
         timeoutMs = milliseconds;
         client.setTimeoutMs((int) milliseconds);
     }
 
-    int database() {
-        return database;
+    int selectedDatabase() {
+        return selectedDatabase;
     }
 
-    void database(int chosen) {
-        database = chosen;
+    void setSelectedDatabase(int chosen) {
+        selectedDatabase = chosen;
     }
 
     /// Whether the last step was a read.
     boolean isReading() {
-        return reading;
+        return isReading;
     }
 
-    long usedAtNs() {
-        return usedAtNs;
+    long lastUsedAtNs() {
+        return lastUsedAtNs;
     }
 
-    void usedNow() {
-        usedAtNs = System.nanoTime();
+    void markUsed() {
+        lastUsedAtNs = System.nanoTime();
     }
 
-    /// Sends a command, at the latest with the next [#read()].
+    /// Sends a command, at the latest with the next [#readReply()].
     void send(List<byte[]> words) throws IOException {
-        reading = false;
-        var guard = guard();
+        isReading = false;
+        var guard = scheduleWriteTimeout();
         try {
             CommandEncoder.write(client.out(), words);
         } finally {
@@ -110,22 +110,23 @@ final class MigrationTarget implements AutoCloseable {
 
     /// Sends a command that has one large argument. The timeout applies to each part of that argument.
     ///
-    /// @param word the large argument, encoded as a bulk string with its length prefix; the caller keeps ownership
-    void send(List<byte[]> before, ByteBuf word, List<byte[]> behind) throws IOException {
-        reading = false;
+    /// @param largeArgument the large argument, encoded as a bulk string with its length prefix; the caller keeps
+    ///     ownership
+    void send(List<byte[]> argumentsBefore, ByteBuf largeArgument, List<byte[]> argumentsAfter) throws IOException {
+        isReading = false;
         var out = client.out();
-        int end = word.writerIndex();
-        for (int at = word.readerIndex(), length; at < end; at += length) {
-            length = Math.min(PART_BYTES, end - at);
-            var guard = guard();
+        int end = largeArgument.writerIndex();
+        for (int at = largeArgument.readerIndex(), length; at < end; at += length) {
+            length = Math.min(WRITE_CHUNK_BYTES, end - at);
+            var guard = scheduleWriteTimeout();
             try {
-                if (at == word.readerIndex()) {
-                    CommandEncoder.writeLine(out, "*" + (before.size() + 1 + behind.size()));
-                    CommandEncoder.writeArguments(out, before);
+                if (at == largeArgument.readerIndex()) {
+                    CommandEncoder.writeLine(out, "*" + (argumentsBefore.size() + 1 + argumentsAfter.size()));
+                    CommandEncoder.writeArguments(out, argumentsBefore);
                 }
-                word.getBytes(at, out, length);
+                largeArgument.getBytes(at, out, length);
                 if (at + length == end) {
-                    CommandEncoder.writeArguments(out, behind);
+                    CommandEncoder.writeArguments(out, argumentsAfter);
                 }
             } finally {
                 guard.cancel(false);
@@ -133,16 +134,16 @@ final class MigrationTarget implements AutoCloseable {
         }
     }
 
-    private ScheduledFuture<?> guard() {
-        return timer.schedule(this::endOutput, timeoutMs, TimeUnit.MILLISECONDS);
+    private ScheduledFuture<?> scheduleWriteTimeout() {
+        return timer.schedule(this::shutdownOutput, timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     /// The next reply, which is one line.
-    String read() throws IOException {
-        var guard = guard();
+    String readReply() throws IOException {
+        var guard = scheduleWriteTimeout();
         try {
             client.out().flush();
-            reading = true;
+            isReading = true;
             return client.replyReader().readLine(LINE_BYTES_MAX);
         } finally {
             guard.cancel(false);
@@ -150,9 +151,9 @@ final class MigrationTarget implements AutoCloseable {
     }
 
     /// Ends a write in progress, and lets all later ones fail.
-    private void endOutput() {
+    private void shutdownOutput() {
         try {
-            plain.shutdownOutput();
+            tcpSocket.shutdownOutput();
         } catch (IOException alreadyEnded) {
             return;
         }
@@ -162,11 +163,11 @@ final class MigrationTarget implements AutoCloseable {
     /// command that was sent. Replies are dropped.
     ///
     /// @return false if the connection is still open after this time, or after some replies
-    boolean awaitEnd(int milliseconds) {
-        endOutput();
+    boolean awaitPeerClose(int milliseconds) {
+        shutdownOutput();
         try {
-            plain.setSoTimeout(milliseconds);
-            return plain.getInputStream().read(new byte[LINE_BYTES_MAX]) < 0;
+            tcpSocket.setSoTimeout(milliseconds);
+            return tcpSocket.getInputStream().read(new byte[LINE_BYTES_MAX]) < 0;
         } catch (SocketTimeoutException silent) {
             return false;
         } catch (IOException reset) {

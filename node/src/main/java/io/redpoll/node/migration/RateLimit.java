@@ -7,7 +7,7 @@ import java.util.function.BooleanSupplier;
 /// Limits the speed of a slot migration, in bytes per second. Used by one thread.
 final class RateLimit {
     /// No limit.
-    static final long NONE = 0;
+    static final long UNLIMITED = 0;
 
     private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -18,31 +18,31 @@ final class RateLimit {
     private final MonotonicClock clock;
 
     /// When the next bytes may be sent.
-    private long dueNs;
+    private long nextSendAtNs;
 
     RateLimit(long bytesPerSecond, MonotonicClock clock) {
         this.bytesPerSecond = bytesPerSecond;
         this.clock = clock;
-        this.dueNs = clock.nowNs();
+        this.nextSendAtNs = clock.nowNs();
     }
 
     /// Waits until these bytes may be sent. Bandwidth that was not used earlier is lost.
     ///
     /// @param isCancelled ends the wait early
-    void await(long bytes, BooleanSupplier isCancelled) throws InterruptedException {
-        if (bytesPerSecond == NONE) {
+    void acquire(long bytes, BooleanSupplier isCancelled) throws InterruptedException {
+        if (bytesPerSecond == UNLIMITED) {
             return;
         }
-        for (long leftNs = dueNs - clock.nowNs();
+        for (long leftNs = nextSendAtNs - clock.nowNs();
                 leftNs > 0 && !isCancelled.getAsBoolean();
-                leftNs = dueNs - clock.nowNs()) {
+                leftNs = nextSendAtNs - clock.nowNs()) {
             clock.parkNs(this, Math.min(leftNs, WAIT_NS_MAX));
             if (Thread.interrupted()) {
                 throw new InterruptedException();
             }
         }
         long nowNs = clock.nowNs();
-        long fromNs = dueNs - nowNs > 0 ? dueNs : nowNs;
-        dueNs = fromNs + (long) ((double) bytes * SECOND_NS / bytesPerSecond);
+        long fromNs = nextSendAtNs - nowNs > 0 ? nextSendAtNs : nowNs;
+        nextSendAtNs = fromNs + (long) ((double) bytes * SECOND_NS / bytesPerSecond);
     }
 }

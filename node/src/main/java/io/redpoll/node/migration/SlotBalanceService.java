@@ -21,29 +21,30 @@ import java.util.function.Supplier;
 
 /// Tells the sentinels the load of this node's slots, and moves some slots if they ask for it.
 public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBase {
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Counters counters;
     private final SlotMigrations migrations;
-    private final Supplier<RebalanceConfig.Mode> mode;
+    private final Supplier<RebalanceConfig.Mode> rebalanceMode;
 
     public SlotBalanceService(
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Counters counters,
             SlotMigrations migrations,
-            Supplier<RebalanceConfig.Mode> mode) {
-        this.state = state;
+            Supplier<RebalanceConfig.Mode> rebalanceMode) {
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.counters = counters;
         this.migrations = migrations;
-        this.mode = mode;
+        this.rebalanceMode = rebalanceMode;
     }
 
     @Override
     public void loads(SlotLoadsRequest request, StreamObserver<SlotLoadsReply> replies) {
-        var requestedMode = wantedMode();
-        var reply = SlotLoadsReply.newBuilder().setMode(requestedMode).setMigrating(migrations.isBusy());
+        var requestedMode = configuredMode();
+        var reply =
+                SlotLoadsReply.newBuilder().setMode(requestedMode).setMigrating(migrations.hasUnfinishedMigration());
         if (request.getAlways() || requestedMode != RebalanceMode.OFF) {
             addLoads(reply);
         }
@@ -51,8 +52,8 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
         replies.onCompleted();
     }
 
-    private RebalanceMode wantedMode() {
-        return switch (mode.get()) {
+    private RebalanceMode configuredMode() {
+        return switch (rebalanceMode.get()) {
             case OFF -> RebalanceMode.OFF;
             case ADVISE -> RebalanceMode.ADVISE;
             case ON -> RebalanceMode.ON;
@@ -61,12 +62,12 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
 
     /// Runs for one call at a time, because a reply takes much heap, and may wait for the lock of a slot.
     private synchronized void addLoads(SlotLoadsReply.Builder reply) {
-        var slots = state.slots();
+        var slots = servingState.slotMap();
         try (var sizes = new SlotSizes(keyspace)) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                 long keys = keyspace.size(SlotReceiver.DATABASE, slot);
                 reply.addKeys(keys); // also for slots of other shards, because OrphanedKeys needs them
-                reply.addBytes(slots.isOwnShard(slot) ? sizes.bytes(slot) : 0);
+                reply.addBytes(slots.belongsToOwnShard(slot) ? sizes.estimateBytes(slot) : 0);
             }
         }
         keyspace.evictionLimit().receivableBytes().ifPresent(reply::setRoomBytes);

@@ -43,31 +43,31 @@ final class SlotChanges implements AutoCloseable {
     private static final int STALE_BYTES_MAX = (int) Math.min(64 << 20, HeapBudget.MIGRATIONS.bytesMax());
 
     /// The approximate heap overhead of a key, in addition to its name.
-    private static final int KEY_BYTES = 64;
+    private static final int KEY_OVERHEAD_BYTES = 64;
 
     /// A part of the copy, which takes effect here when the reader reaches its position.
     private record Part(long position, Runnable effect) {}
 
     private final Journal journal;
-    private final Reader reader;
+    private final Reader journalReader;
     private final BitSet slots;
-    private final CommandFinder finder;
+    private final CommandFinder commandFinder;
     private final RespReader parser = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
     private final Request request = new Request();
-    private final KeyPositions positions = new KeyPositions();
-    private final Queue<Part> parts = new ArrayDeque<>();
+    private final KeyPositions keyPositions = new KeyPositions();
+    private final Queue<Part> pendingParts = new ArrayDeque<>();
     private final BitSet copiedSlots = new BitSet();
-    private final Set<byte[]> stale = new TreeSet<>(Arrays::compareUnsigned);
-    private final HeapAccount heap = HeapBudget.MIGRATIONS.openAccount(STALE_BYTES_MAX);
+    private final Set<byte[]> staleKeys = new TreeSet<>(Arrays::compareUnsigned);
+    private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount(STALE_BYTES_MAX);
 
     /// The slot that is partly copied: its keys whose hash is below `hashEnd`, unsigned.
     private int partialSlot = -1;
 
-    private long hashEnd;
+    private long copiedHashEnd;
 
     /// The large value that is partly copied. Its key counts as stale until the copy is complete.
-    private @Nullable PartialCopy partial;
+    private @Nullable PartialCopy partialCopy;
 
     /// Starts at the end of the journal, and activates it.
     ///
@@ -75,48 +75,49 @@ final class SlotChanges implements AutoCloseable {
     SlotChanges(Journal journal, CommandTable commands, BitSet slots) throws IOException {
         this.journal = journal;
         this.slots = slots;
-        this.finder = new CommandFinder(commands, true);
+        this.commandFinder = new CommandFinder(commands, true);
         journal.activate();
         var opened = journal.openReader(journal.publishedEnd());
         if (opened == null) {
             throw new IOException("the data was replaced meanwhile");
         }
-        this.reader = opened;
+        this.journalReader = opened;
     }
 
     /// Notes that more keys of a slot were copied. The slot is still locked.
     ///
     /// @param nextHash where the keys begin that are not copied yet; 0 if the slot is complete
     /// @param omitted keys before that which were not copied
-    void copied(int slot, long nextHash, List<byte[]> omitted) {
-        parts.add(new Part(journal.end(), () -> {
+    void onSlotKeysCopied(int slot, long nextHash, List<byte[]> omitted) {
+        pendingParts.add(new Part(journal.end(), () -> {
             copiedSlots.set(slot, nextHash == 0);
             partialSlot = slot;
-            hashEnd = nextHash;
+            copiedHashEnd = nextHash;
             omitted.forEach(this::addStale);
         }));
     }
 
     /// Notes that a stale or omitted key was copied. Its slot is still locked.
-    void copied(byte[] key) {
-        parts.add(new Part(journal.end(), () -> heap.release(stale.remove(key) ? KEY_BYTES + key.length : 0)));
+    void onKeyCopied(byte[] key) {
+        pendingParts.add(new Part(
+                journal.end(), () -> heapAccount.release(staleKeys.remove(key) ? KEY_OVERHEAD_BYTES + key.length : 0)));
     }
 
     /// Notes that a part of an omitted key was copied. Its slot is still locked, and all its records have been read.
-    void copiedPart(PartialCopy copy) {
-        partial = copy.isCompleteOrBroken() ? null : copy;
+    void onValuePartCopied(PartialCopy copy) {
+        partialCopy = copy.isCompleteOrBroken() ? null : copy;
         if (copy.isComplete()) {
-            copied(copy.key().toBytes());
+            onKeyCopied(copy.key().toBytes());
         }
     }
 
     private void addStale(byte[] key) {
-        heap.charge(stale.add(key) ? KEY_BYTES + key.length : 0);
+        heapAccount.charge(staleKeys.add(key) ? KEY_OVERHEAD_BYTES + key.length : 0);
     }
 
-    /// The keys that must be copied again, ordered by slot. Valid after [#read] has returned false.
+    /// The keys that must be copied again, ordered by slot. Valid after [#readChanges] has returned false.
     List<byte[]> staleKeys() {
-        return List.copyOf(stale);
+        return List.copyOf(staleKeys);
     }
 
     boolean hasManyStaleKeys() {
@@ -125,7 +126,7 @@ final class SlotChanges implements AutoCloseable {
 
     /// Whether so much of the journal is unread that it should be read soon.
     boolean isFarBehind() {
-        return journal.end() - reader.endPosition() > LAG_BYTES_MAX;
+        return journal.end() - journalReader.endPosition() > LAG_BYTES_MAX;
     }
 
     /// Reads some records, and adds the commands that the target must run.
@@ -133,32 +134,32 @@ final class SlotChanges implements AutoCloseable {
     /// @param end the end of the journal at some moment after the last part was copied
     /// @return false if all records before `end` were read already
     /// @throws IOException if the copy must begin again
-    boolean read(long end, MigrationBuffer into) throws IOException {
-        if (reader.endPosition() >= end) {
-            reach(end);
+    boolean readChanges(long end, MigrationBuffer into) throws IOException {
+        if (journalReader.endPosition() >= end) {
+            applyPartsUpTo(end);
             return false;
         }
-        if (!reader.poll(BATCH_BYTES)) {
-            if (reader.isLost()) {
+        if (!journalReader.poll(BATCH_BYTES)) {
+            if (journalReader.isLost()) {
                 throw new IOException("clients write faster than the copy is sent");
             }
             LockSupport.parkNanos(UNPUBLISHED_WAIT_NS); // another thread is writing the next record
             return true;
         }
-        for (int at = 0; at < reader.polledBytes(); at += Frame.size(reader.polledAddress() + at)) {
-            long frame = reader.polledAddress() + at;
+        for (int at = 0; at < journalReader.polledBytes(); at += Frame.size(journalReader.polledAddress() + at)) {
+            long frame = journalReader.polledAddress() + at;
             boolean isCommand = (Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0;
             if (isCommand && (Frame.slot(frame) == Frame.NO_SLOT || slots.get(Frame.slot(frame)))) {
-                reach(reader.position() + at);
+                applyPartsUpTo(journalReader.position() + at);
                 readRecord(frame, into);
             }
         }
         return true;
     }
 
-    private void reach(long position) {
-        while (!parts.isEmpty() && parts.element().position() <= position) {
-            parts.remove().effect().run();
+    private void applyPartsUpTo(long position) {
+        while (!pendingParts.isEmpty() && pendingParts.element().position() <= position) {
+            pendingParts.remove().effect().run();
         }
     }
 
@@ -170,8 +171,8 @@ final class SlotChanges implements AutoCloseable {
             if (requests.count() == 0) {
                 throw new IOException("a record of the journal is not a sequence of commands");
             }
-            if (isRepeated(finder.find(requests, 0))) {
-                into.add(at, (int) (next - at));
+            if (forwardOrMarkStale(commandFinder.find(requests, 0))) {
+                into.addCommand(at, (int) (next - at));
             }
             at = next;
         }
@@ -179,7 +180,7 @@ final class SlotChanges implements AutoCloseable {
     }
 
     /// Whether the target must run the current request. If it cannot, the keys that it has become stale.
-    private boolean isRepeated(Command command) throws IOException {
+    private boolean forwardOrMarkStale(Command command) throws IOException {
         if (!command.hasKeys()) {
             if (command.isWrite && command.group() != Group.SCRIPTING) {
                 throw new IOException("the database was emptied meanwhile");
@@ -187,18 +188,19 @@ final class SlotChanges implements AutoCloseable {
             return false;
         }
         boolean isRepeatable = true;
-        command.findKeys(request, positions);
-        for (int i = 0; i < positions.count() && partial != null; i++) {
-            if (partial.key().sameAs(request.at(positions.positionOf(i))) && partial.trackCommand(command, request)) {
+        command.findKeys(request, keyPositions);
+        for (int i = 0; i < keyPositions.count() && partialCopy != null; i++) {
+            if (partialCopy.key().sameAs(request.at(keyPositions.positionOf(i)))
+                    && partialCopy.trackCommand(command, request)) {
                 return true;
             }
         }
-        for (int i = 0; i < positions.count() && isRepeatable; i++) {
-            isRepeatable = isCurrent(request.at(positions.positionOf(i)));
+        for (int i = 0; i < keyPositions.count() && isRepeatable; i++) {
+            isRepeatable = isCopyUpToDate(request.at(keyPositions.positionOf(i)));
         }
-        for (int i = 0; i < positions.count() && !isRepeatable; i++) {
-            var key = request.at(positions.positionOf(i));
-            if (isCurrent(key)) {
+        for (int i = 0; i < keyPositions.count() && !isRepeatable; i++) {
+            var key = request.at(keyPositions.positionOf(i));
+            if (isCopyUpToDate(key)) {
                 markStale(key);
             }
         }
@@ -206,28 +208,28 @@ final class SlotChanges implements AutoCloseable {
     }
 
     private void markStale(Slice key) throws IOException {
-        if (!heap.tryCharge((long) KEY_BYTES + key.length())) {
+        if (!heapAccount.tryCharge((long) KEY_OVERHEAD_BYTES + key.length())) {
             throw new IOException("too many keys were changed meanwhile");
         }
-        stale.add(key.toBytes(STALE_BYTES_MAX));
+        staleKeys.add(key.toBytes(STALE_BYTES_MAX));
     }
 
     private boolean isCopied(Slice key) {
         return copiedSlots.get(key.slot())
-                || (key.slot() == partialSlot && Long.compareUnsigned(key.hash(), hashEnd) < 0);
+                || (key.slot() == partialSlot && Long.compareUnsigned(key.hash(), copiedHashEnd) < 0);
     }
 
-    private boolean isCurrent(Slice key) {
+    private boolean isCopyUpToDate(Slice key) {
         return isCopied(key)
-                && (key.length() > Math.min(heap.usedBytes(), STALE_BYTES_MAX)
-                        || !stale.contains(key.toBytes(STALE_BYTES_MAX)));
+                && (key.length() > Math.min(heapAccount.usedBytes(), STALE_BYTES_MAX)
+                        || !staleKeys.contains(key.toBytes(STALE_BYTES_MAX)));
     }
 
     @Override
     public void close() {
-        reader.close();
-        stale.clear();
-        heap.release(heap.usedBytes());
+        journalReader.close();
+        staleKeys.clear();
+        heapAccount.release(heapAccount.usedBytes());
     }
 
     /// The arguments of one request of a record.

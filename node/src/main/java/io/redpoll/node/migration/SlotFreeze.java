@@ -19,19 +19,19 @@ import org.jspecify.annotations.Nullable;
 final class SlotFreeze {
     private static final Logger LOG = Logger.getLogger(SlotFreeze.class.getName());
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Pauses pauses;
     private final LongSupplier timeoutMs;
     private final MonotonicClock clock;
 
-    private List<SlotRange> frozen = List.of();
-    private long beganNs;
+    private List<SlotRange> frozenSlots = List.of();
+    private long frozenAtNs;
 
     /// The migration that waits for the sentinels' answer to the change of owner.
-    private @Nullable SlotMigration committing;
+    private @Nullable SlotMigration committingMigration;
 
-    SlotFreeze(ServingState state, Pauses pauses, LongSupplier timeoutMs, MonotonicClock clock) {
-        this.state = state;
+    SlotFreeze(ServingState servingState, Pauses pauses, LongSupplier timeoutMs, MonotonicClock clock) {
+        this.servingState = servingState;
         this.pauses = pauses;
         this.timeoutMs = timeoutMs;
         this.clock = clock;
@@ -39,31 +39,32 @@ final class SlotFreeze {
 
     /// Holds back further commands. To wait for those in progress, lock and unlock each slot afterwards.
     synchronized void begin(List<SlotRange> slots) {
-        frozen = slots;
-        beganNs = clock.nowNs();
+        frozenSlots = slots;
+        frozenAtNs = clock.nowNs();
         pauses.begin(ServingState.SLOTS_FROZEN);
-        state.freeze(slots);
+        servingState.setFrozenSlots(slots);
     }
 
     synchronized boolean isOverdue() {
-        return !frozen.isEmpty() && TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - beganNs) > timeoutMs.getAsLong();
+        return !frozenSlots.isEmpty()
+                && TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - frozenAtNs) > timeoutMs.getAsLong();
     }
 
     /// Called before the change of owner is proposed.
     synchronized void beforeCommit(SlotMigration migration) {
-        committing = migration;
+        committingMigration = migration;
     }
 
     /// Lets the waiting commands fail if the sentinels' answer is overdue. Called periodically.
-    synchronized void tick() {
-        if (committing == null || !isOverdue()) {
+    synchronized void failCommandsIfOverdue() {
+        if (committingMigration == null || !isOverdue()) {
             return;
         }
-        var slots = SlotRanges.format(frozen);
-        committing.inDoubt(
+        var slots = SlotRanges.format(frozenSlots);
+        committingMigration.markCommitInDoubt(
                 "Slots " + slots + " may already belong to the target, but the sentinels have not confirmed that");
-        committing = null;
-        state.restrict(ServingState.SLOTS_IN_DOUBT);
+        committingMigration = null;
+        servingState.restrict(ServingState.SLOTS_IN_DOUBT);
         pauses.end(ServingState.SLOTS_FROZEN);
         LOG.log(
                 Level.WARNING,
@@ -75,16 +76,16 @@ final class SlotFreeze {
     ///
     /// @return for how many nanoseconds they were held back; 0 if no slot was frozen
     synchronized long end() {
-        if (frozen.isEmpty()) {
+        if (frozenSlots.isEmpty()) {
             return 0;
         }
-        if (state.is(ServingState.SLOTS_IN_DOUBT)) {
-            LOG.log(Level.INFO, "The owner of slots {0} is known again", SlotRanges.format(frozen));
+        if (servingState.is(ServingState.SLOTS_IN_DOUBT)) {
+            LOG.log(Level.INFO, "The owner of slots {0} is known again", SlotRanges.format(frozenSlots));
         }
-        frozen = List.of();
-        committing = null;
-        state.freeze(frozen);
+        frozenSlots = List.of();
+        committingMigration = null;
+        servingState.setFrozenSlots(frozenSlots);
         pauses.end(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT);
-        return clock.nowNs() - beganNs;
+        return clock.nowNs() - frozenAtNs;
     }
 }

@@ -18,12 +18,12 @@ import java.util.stream.Stream;
 
 /// CLUSTER MIGRATION, Redis's command for atomic slot migration.
 public final class SlotImportCommands implements Family {
-    private final ServingState state;
+    private final ServingState servingState;
     private final SlotImports imports;
     private final SlotMigrations migrations;
 
-    public SlotImportCommands(ServingState state, SlotImports imports, SlotMigrations migrations) {
-        this.state = state;
+    public SlotImportCommands(ServingState servingState, SlotImports imports, SlotMigrations migrations) {
+        this.servingState = servingState;
         this.imports = imports;
         this.migrations = migrations;
     }
@@ -59,10 +59,10 @@ public final class SlotImportCommands implements Family {
         if (!hasId && !call.at(3).is("ALL")) {
             throw CommandException.error("unknown argument");
         }
-        requireCount(call, hasId ? 5 : 4);
+        requireArgumentCount(call, hasId ? 5 : 4);
         var id = hasId ? call.at(4).toString() : "";
         if (isStatus) {
-            status(call, hasId, id);
+            replyWithStatus(call, hasId, id);
         } else {
             call.reply()
                     .integer(
@@ -72,7 +72,7 @@ public final class SlotImportCommands implements Family {
         }
     }
 
-    private static void requireCount(Call call, int count) {
+    private static void requireArgumentCount(Call call, int count) {
         if (call.count() != count) {
             throw CommandException.wrongNumberOfArguments("cluster|migration");
         }
@@ -82,7 +82,7 @@ public final class SlotImportCommands implements Family {
         if (call.count() < 5 || call.count() % 2 == 0) {
             throw CommandException.wrongNumberOfArguments("cluster|migration");
         }
-        if (!state.slots().isMaster()) {
+        if (!servingState.slotMap().isMaster()) {
             throw CommandException.error("slot migration not allowed on replica.");
         }
         var requested = new BitSet();
@@ -101,7 +101,7 @@ public final class SlotImportCommands implements Family {
         call.reply().bulk(imports.begin(requested));
     }
 
-    private void status(Call call, boolean hasId, String id) {
+    private void replyWithStatus(Call call, boolean hasId, String id) {
         var found = Stream.concat(imports.all().stream(), migrations.all().stream())
                 .filter(each -> !hasId || each.name.equals(id))
                 .sorted(Comparator.comparingLong((SlotMigration each) -> each.createdMs)
@@ -114,24 +114,27 @@ public final class SlotImportCommands implements Family {
         call.reply().array(all.size());
         for (var each : all) {
             call.reply().map(12);
-            field(call, "id", each.name);
-            field(call, "slots", SlotMigrationCommands.text(each.ranges()));
-            field(call, "source", each.source);
-            field(call, "dest", each.target);
-            field(call, "operation", each.target.equals(state.slots().self()) ? "import" : "migrate");
-            field(call, "state", word(each.state()));
-            field(call, "last_error", each.lastError());
-            field(call, "retries", each.retries());
-            field(call, "create_time", each.createdMs);
-            field(call, "start_time", each.startedMs() == 0 ? -1 : each.startedMs());
-            field(call, "end_time", each.endedMs() == 0 ? -1 : each.endedMs());
-            field(call, "write_pause_ms", each.pauseMs());
+            writeField(call, "id", each.name);
+            writeField(call, "slots", SlotMigrationCommands.formatRanges(each.slotRanges()));
+            writeField(call, "source", each.sourceNodeId);
+            writeField(call, "dest", each.targetNodeId);
+            writeField(
+                    call,
+                    "operation",
+                    each.targetNodeId.equals(servingState.slotMap().ownNodeId()) ? "import" : "migrate");
+            writeField(call, "state", stateName(each.state()));
+            writeField(call, "last_error", each.lastError());
+            writeField(call, "retries", each.retries());
+            writeField(call, "create_time", each.createdMs);
+            writeField(call, "start_time", each.startedMs() == 0 ? -1 : each.startedMs());
+            writeField(call, "end_time", each.endedMs() == 0 ? -1 : each.endedMs());
+            writeField(call, "write_pause_ms", each.longestPauseMs());
         }
     }
 
     /// The name of a state in the reply. We say `in_progress` for a running migration, whereas Redis names the steps of
     /// its own protocol.
-    private static String word(SlotMigration.State state) {
+    private static String stateName(SlotMigration.State state) {
         return switch (state) {
             case QUEUED, MOVING -> "in_progress";
             case SUCCESS -> "completed";
@@ -140,12 +143,12 @@ public final class SlotImportCommands implements Family {
         };
     }
 
-    private static void field(Call call, String name, String value) {
+    private static void writeField(Call call, String name, String value) {
         call.reply().bulk(name);
         call.reply().bulk(value);
     }
 
-    private static void field(Call call, String name, long value) {
+    private static void writeField(Call call, String name, long value) {
         call.reply().bulk(name);
         call.reply().integer(value);
     }

@@ -32,19 +32,19 @@ import org.jspecify.annotations.Nullable;
 /// cancelled. If another command moves slots elsewhere, before or after they have arrived, they stay there. Safe for
 /// any thread.
 public final class SlotImports implements AutoCloseable {
-    private static final int ANSWER_SECONDS_MAX = 5;
-    private static final long PAUSE_MS = 100;
-    private static final long RETRY_MS = 1_000;
+    private static final int REPLY_TIMEOUT_SECONDS = 5;
+    private static final long POLL_INTERVAL_MS = 100;
+    private static final long RETRY_DELAY_MS = 1_000;
 
     /// How many migrations are kept in the history: Redis's default for `cluster-slot-migration-max-archived-tasks`.
     private static final int HISTORY_MAX = 32;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final PeerChannels peers;
     private final Clock clock;
 
     /// Each import has a thread and a connection, which last for a moment after it was cancelled.
-    private final Semaphore threads = new Semaphore(HISTORY_MAX);
+    private final Semaphore importPermits = new Semaphore(HISTORY_MAX);
 
     /// The latest first.
     @GuardedBy("this")
@@ -52,8 +52,8 @@ public final class SlotImports implements AutoCloseable {
 
     private volatile boolean isClosed;
 
-    public SlotImports(ServingState state, PeerChannels peers, Clock clock) {
-        this.state = state;
+    public SlotImports(ServingState servingState, PeerChannels peers, Clock clock) {
+        this.servingState = servingState;
         this.peers = peers;
         this.clock = clock;
     }
@@ -62,39 +62,46 @@ public final class SlotImports implements AutoCloseable {
     ///
     /// @return the name of the migration
     /// @throws CommandException if the slots do not all belong to one other shard
-    synchronized String begin(BitSet wanted) {
-        var slots = state.slots();
-        var source = source(slots, wanted);
+    synchronized String begin(BitSet requestedSlots) {
+        var slots = servingState.slotMap();
+        var source = requireSingleSource(slots, requestedSlots);
         for (var other : imports) {
-            if (!other.state().isOver() && SlotRanges.of(other.ranges()).intersects(wanted)) {
+            if (!other.state().isOver() && SlotRanges.of(other.slotRanges()).intersects(requestedSlots)) {
                 throw CommandException.error("overlapping import exists for slot range: "
-                        + SlotMigrationCommands.text(SlotRanges.fromBitSet(wanted)));
+                        + SlotMigrationCommands.formatRanges(SlotRanges.fromBitSet(requestedSlots)));
             }
         }
-        if (!threads.tryAcquire()) {
+        if (!importPermits.tryAcquire()) {
             throw CommandException.error("too many imports are in progress, try again later");
         }
         var begun = new SlotMigration(
-                SlotMigrations.newName(), wanted, source, slots.self(), RateLimit.NONE, clock.nowMs());
+                SlotMigrations.newName(),
+                requestedSlots,
+                source,
+                slots.ownNodeId(),
+                RateLimit.UNLIMITED,
+                clock.nowMs());
         imports.addFirst(begun);
-        SlotMigration.trim(imports, HISTORY_MAX);
+        SlotMigration.trimHistory(imports, HISTORY_MAX);
         var shard = Objects.requireNonNull(slots.shardOfNode(source)).getId();
         Thread.ofVirtual().name("slot import").start(new Import(begun, shard));
         return begun.name;
     }
 
-    private static String source(SlotMap slots, BitSet wanted) {
+    private static String requireSingleSource(SlotMap slots, BitSet wanted) {
         var unowned =
                 wanted.stream().filter(slot -> slots.shardOfSlot(slot) == null).findFirst();
         if (unowned.isPresent()) {
             throw CommandException.error("slot has no owner: " + unowned.getAsInt());
         }
-        var owners =
-                wanted.stream().mapToObj(slot -> master(slots, slot)).distinct().toList();
+        var owners = wanted.stream()
+                .mapToObj(slot -> masterOfSlot(slots, slot))
+                .distinct()
+                .toList();
         if (owners.size() > 1) {
             throw CommandException.error("slots belong to different source nodes");
         }
-        if (owners.getFirst().equals(slots.self())) {
+        if (owners.getFirst().equals(slots.ownNodeId())) {
             throw CommandException.error("this node is already the owner of the slot range");
         }
         if (wanted.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
@@ -103,21 +110,23 @@ public final class SlotImports implements AutoCloseable {
         return owners.getFirst();
     }
 
-    private static String master(SlotMap slots, int slot) {
+    private static String masterOfSlot(SlotMap slots, int slot) {
         var shard = slots.shardOfSlot(slot);
         return shard == null ? "" : shard.getMaster();
     }
 
     /// Records which slots have arrived. Called with each new cluster map.
-    public void mapChanged(SlotMap slots) {
+    public void onMapChanged(SlotMap slots) {
         all().forEach(each -> recordArrivals(each, slots));
     }
 
-    private void recordArrivals(SlotMigration wanted, SlotMap slots) {
-        var arrived = wanted.left();
-        wanted.left().stream().filter(slot -> !slots.isOwnShard(slot)).forEach(arrived::clear);
+    private void recordArrivals(SlotMigration migration, SlotMap slots) {
+        var arrived = migration.remainingSlots();
+        migration.remainingSlots().stream()
+                .filter(slot -> !slots.belongsToOwnShard(slot))
+                .forEach(arrived::clear);
         if (!arrived.isEmpty()) {
-            wanted.moved(arrived, 0, clock.nowMs());
+            migration.recordMovedSlots(arrived, 0, clock.nowMs());
         }
     }
 
@@ -134,31 +143,32 @@ public final class SlotImports implements AutoCloseable {
         var open = all().stream()
                 .filter(each -> !each.state().isOver() && (name.isEmpty() || each.name.equals(name)))
                 .toList();
-        open.forEach(each -> each.enter(SlotMigration.State.CANCELLED, "Cancelled by user", clock.nowMs()));
+        open.forEach(each -> each.enterState(SlotMigration.State.CANCELLED, "Cancelled by user", clock.nowMs()));
         return open.size();
     }
 
     /// One import, on a thread of its own.
     private final class Import implements Runnable {
-        private final SlotMigration wanted;
-        private final String sourceShard;
+        private final SlotMigration migration;
+        private final String sourceShardId;
         private @Nullable NodeEntry source;
         private @Nullable ManagedChannel channel;
 
-        Import(SlotMigration wanted, String sourceShard) {
-            this.wanted = wanted;
-            this.sourceShard = sourceShard;
+        Import(SlotMigration migration, String sourceShardId) {
+            this.migration = migration;
+            this.sourceShardId = sourceShardId;
         }
 
         @Override
         public void run() {
-            wanted.enter(SlotMigration.State.MOVING, "", clock.nowMs());
+            migration.enterState(SlotMigration.State.MOVING, "", clock.nowMs());
             try {
-                while (!wanted.state().isOver() && !isClosed) {
-                    advance();
+                while (!migration.state().isOver() && !isClosed) {
+                    pollAndAdvance();
                 }
-                if (wanted.state() == SlotMigration.State.CANCELLED && source != null) {
-                    var ignored = ask(source).progress(request().setCancel(true).build());
+                if (migration.state() == SlotMigration.State.CANCELLED && source != null) {
+                    var ignored = stubFor(source)
+                            .progress(newProgressRequest().setCancel(true).build());
                 }
             } catch (InterruptedException closing) {
                 Thread.currentThread().interrupt();
@@ -166,33 +176,33 @@ public final class SlotImports implements AutoCloseable {
                 // The source gives up by itself if it cannot reach this node.
             } finally {
                 disconnect();
-                threads.release();
+                importPermits.release();
             }
         }
 
-        private void advance() throws InterruptedException {
-            var slots = state.slots();
-            recordArrivals(wanted, slots);
-            var left = wanted.left();
-            var shard = slots.shard(sourceShard);
-            var there = SlotRanges.of(shard == null ? List.of() : shard.getSlotsList());
-            there.and(left);
+        private void pollAndAdvance() throws InterruptedException {
+            var slots = servingState.slotMap();
+            recordArrivals(migration, slots);
+            var left = migration.remainingSlots();
+            var shard = slots.shard(sourceShardId);
+            var slotsAtSource = SlotRanges.of(shard == null ? List.of() : shard.getSlotsList());
+            slotsAtSource.and(left);
             if (left.isEmpty()) {
-                wanted.enter(SlotMigration.State.SUCCESS, "", clock.nowMs());
+                migration.enterState(SlotMigration.State.SUCCESS, "", clock.nowMs());
             } else if (!slots.isMaster()) {
-                wanted.enter(SlotMigration.State.FAILED, "this node is not a master any more", clock.nowMs());
-            } else if (there.isEmpty()) {
-                wanted.enter(
+                migration.enterState(SlotMigration.State.FAILED, "this node is not a master any more", clock.nowMs());
+            } else if (slotsAtSource.isEmpty()) {
+                migration.enterState(
                         SlotMigration.State.FAILED,
                         "the source does not have these slots any more: "
                                 + SlotRanges.format(SlotRanges.fromBitSet(left)),
                         clock.nowMs());
             } else {
-                var failure = move(there, slots);
+                var failure = move(slotsAtSource, slots);
                 if (failure != null) {
-                    wanted.failedOnce(failure);
+                    migration.recordFailedAttempt(failure);
                 }
-                Thread.sleep(failure == null ? PAUSE_MS : RETRY_MS);
+                Thread.sleep(failure == null ? POLL_INTERVAL_MS : RETRY_DELAY_MS);
             }
         }
 
@@ -200,20 +210,20 @@ public final class SlotImports implements AutoCloseable {
         ///
         /// @return why the last attempt failed; null if it did not fail
         private @Nullable String move(BitSet left, SlotMap slots) {
-            var owner = slots.node(master(slots, left.nextSetBit(0)));
+            var owner = slots.node(masterOfSlot(slots, left.nextSetBit(0)));
             if (owner == null) {
                 return "the slots have no master";
             }
-            var self = slots.self(); // so that a waiting thread does not keep the map
+            var self = slots.ownNodeId(); // so that a waiting thread does not keep the map
             try {
-                var progress = ask(owner).progress(request().build());
+                var progress = stubFor(owner).progress(newProgressRequest().build());
                 if (progress.getState() == MigrationProgress.State.ACTIVE
                         || progress.getState() == MigrationProgress.State.DONE) {
                     return null; // the map will soon show that the slots are here
                 }
-                var refusal = ask(owner)
+                var refusal = stubFor(owner)
                         .move(MoveSlotsRequest.newBuilder()
-                                .setName(wanted.name)
+                                .setName(migration.name)
                                 .setTargetId(self)
                                 .addAllSlots(SlotRanges.fromBitSet(left))
                                 .build())
@@ -227,11 +237,11 @@ public final class SlotImports implements AutoCloseable {
             }
         }
 
-        private MigrationRequest.Builder request() {
-            return MigrationRequest.newBuilder().setName(wanted.name);
+        private MigrationRequest.Builder newProgressRequest() {
+            return MigrationRequest.newBuilder().setName(migration.name);
         }
 
-        private SlotBalanceBlockingStub ask(NodeEntry owner) {
+        private SlotBalanceBlockingStub stubFor(NodeEntry owner) {
             var open = channel;
             if (open == null || !owner.equals(source)) {
                 disconnect();
@@ -239,7 +249,7 @@ public final class SlotImports implements AutoCloseable {
                 channel = open;
                 source = owner;
             }
-            return SlotBalanceGrpc.newBlockingStub(open).withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS);
+            return SlotBalanceGrpc.newBlockingStub(open).withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
 
         private void disconnect() {

@@ -39,63 +39,64 @@ final class SlotMigration {
     final String name;
 
     /// Id of the source node.
-    final String source;
+    final String sourceNodeId;
 
     /// Id of the target node.
-    final String target;
+    final String targetNodeId;
 
-    /// Bytes per second; [RateLimit#NONE] for no limit.
-    final long rateMax;
+    /// Bytes per second; [RateLimit#UNLIMITED] for no limit.
+    final long bytesPerSecondMax;
 
     final long createdMs;
-    private final BitSet all;
-    private final BitSet left;
-    private long keys;
+    private final BitSet allSlots;
+    private final BitSet remainingSlots;
+    private long movedKeyCount;
     private State state = State.QUEUED;
     private String message = "";
     private long updatedMs;
     private long startedMs;
     private long endedMs;
-    private long pauseMs;
+    private long longestPauseMs;
     private int retries;
     private String lastError = "";
 
     /// Set while the sentinels are asked to change the owner of some slots; completed like the result of [#cancel].
-    private @Nullable CompletableFuture<@Nullable String> commit;
+    private @Nullable CompletableFuture<@Nullable String> pendingCommit;
 
-    private boolean isCancelWanted;
+    private boolean isCancelRequested;
 
-    SlotMigration(String name, BitSet slots, String source, String target, long rateMax, long nowMs) {
+    SlotMigration(
+            String name, BitSet slots, String sourceNodeId, String targetNodeId, long bytesPerSecondMax, long nowMs) {
         this.name = name;
-        this.all = (BitSet) slots.clone();
-        this.source = source;
-        this.target = target;
-        this.rateMax = rateMax;
-        this.left = (BitSet) slots.clone();
+        this.allSlots = (BitSet) slots.clone();
+        this.sourceNodeId = sourceNodeId;
+        this.targetNodeId = targetNodeId;
+        this.bytesPerSecondMax = bytesPerSecondMax;
+        this.remainingSlots = (BitSet) slots.clone();
         this.createdMs = nowMs;
         this.updatedMs = nowMs;
     }
 
-    List<SlotRange> ranges() {
-        return SlotRanges.fromBitSet(all);
+    List<SlotRange> slotRanges() {
+        return SlotRanges.fromBitSet(allSlots);
     }
 
-    synchronized BitSet left() {
-        return (BitSet) left.clone();
+    synchronized BitSet remainingSlots() {
+        return (BitSet) remainingSlots.clone();
     }
 
-    synchronized void moved(BitSet slots, long withKeys, long nowMs) {
+    synchronized void recordMovedSlots(BitSet slots, long keyCount, long nowMs) {
         if (state.isOver()) {
             return;
         }
-        left.andNot(slots);
-        keys += withKeys;
-        message = left.cardinality() + " slots left";
+        remainingSlots.andNot(slots);
+        movedKeyCount += keyCount;
+        message = remainingSlots.cardinality() + " slots left";
         updatedMs = nowMs;
     }
 
     /// Changes the state, unless the migration is over.
-    synchronized void enter(State next, String why, long nowMs) {
+    synchronized void enterState(State next, String why, long nowMs) {
         if (!state.isOver()) {
             state = next;
             message = shortened(why);
@@ -111,11 +112,11 @@ final class SlotMigration {
     ///
     /// @return completed with null once no further slot can move, or with the reason why that is not known in time
     synchronized CompletableFuture<@Nullable String> cancel(long nowMs) {
-        if (commit != null) {
-            isCancelWanted = true;
-            return commit;
+        if (pendingCommit != null) {
+            isCancelRequested = true;
+            return pendingCommit;
         }
-        enter(State.CANCELLED, "cancelled", nowMs);
+        enterState(State.CANCELLED, "cancelled", nowMs);
         return CompletableFuture.completedFuture(null);
     }
 
@@ -123,35 +124,35 @@ final class SlotMigration {
     ///
     /// @return false if the migration is over, so that it must not be proposed
     synchronized boolean beginCommit() {
-        commit = state.isOver() ? null : new CompletableFuture<@Nullable String>();
-        return commit != null;
+        pendingCommit = state.isOver() ? null : new CompletableFuture<@Nullable String>();
+        return pendingCommit != null;
     }
 
     /// Called if the sentinels' answer is overdue.
-    synchronized void inDoubt(String reason) {
-        if (commit != null) {
+    synchronized void markCommitInDoubt(String reason) {
+        if (pendingCommit != null) {
             message = shortened(reason);
-            commit.complete(reason + ". The migration ends when they answer");
+            pendingCommit.complete(reason + ". The migration ends when they answer");
         }
     }
 
     /// Called after each attempt, when its result has been recorded.
     synchronized void endCommit(long nowMs) {
-        if (commit == null) {
+        if (pendingCommit == null) {
             return;
         }
-        if (isCancelWanted && !left.isEmpty()) {
-            enter(State.CANCELLED, "cancelled", nowMs);
+        if (isCancelRequested && !remainingSlots.isEmpty()) {
+            enterState(State.CANCELLED, "cancelled", nowMs);
         }
-        commit.complete(null);
-        commit = null;
+        pendingCommit.complete(null);
+        pendingCommit = null;
     }
 
     /// Records an attempt that has moved nothing. Another attempt follows.
-    synchronized void failedOnce(String reason) {
+    synchronized void recordFailedAttempt(String reason) {
         retries++;
         lastError = shortened(reason);
-        message = state.isOver() ? message : left.cardinality() + " slots left";
+        message = state.isOver() ? message : remainingSlots.cardinality() + " slots left";
     }
 
     private static String shortened(String text) {
@@ -164,7 +165,7 @@ final class SlotMigration {
     /// Removes the oldest migrations that are over, until at most `kept` are left.
     ///
     /// @param history the latest first
-    static void trim(Deque<SlotMigration> history, int kept) {
+    static void trimHistory(Deque<SlotMigration> history, int kept) {
         for (var oldest = history.descendingIterator(); history.size() > kept && oldest.hasNext(); ) {
             if (oldest.next().state().isOver()) {
                 oldest.remove();
@@ -173,8 +174,8 @@ final class SlotMigration {
     }
 
     /// Records for how long commands on some of the slots were held back.
-    synchronized void held(long milliseconds) {
-        pauseMs = Math.max(pauseMs, milliseconds);
+    synchronized void recordPause(long milliseconds) {
+        longestPauseMs = Math.max(longestPauseMs, milliseconds);
     }
 
     synchronized int retries() {
@@ -196,13 +197,13 @@ final class SlotMigration {
     }
 
     /// The longest time for which commands on its slots were held back.
-    synchronized long pauseMs() {
-        return pauseMs;
+    synchronized long longestPauseMs() {
+        return longestPauseMs;
     }
 
     /// Number of keys that have moved.
-    synchronized long keys() {
-        return keys;
+    synchronized long movedKeyCount() {
+        return movedKeyCount;
     }
 
     synchronized State state() {

@@ -24,13 +24,13 @@ import org.jspecify.annotations.Nullable;
 /// Valkey's commands for moving whole slots to another shard.
 public final class SlotMigrationCommands implements Family {
     /// The highest value of MAXRATE, which no network exceeds.
-    private static final long MEGABYTES_MAX = 1_000_000;
+    private static final long RATE_MEGABYTES_MAX = 1_000_000;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final SlotMigrations migrations;
 
-    public SlotMigrationCommands(ServingState state, SlotMigrations migrations) {
-        this.state = state;
+    public SlotMigrationCommands(ServingState servingState, SlotMigrations migrations) {
+        this.servingState = servingState;
         this.migrations = migrations;
     }
 
@@ -55,22 +55,22 @@ public final class SlotMigrationCommands implements Family {
     /// MAXRATE at the end is our own option: the maximum rate for sending keys, in megabytes per second. Changes
     /// that clients make during the migration do not count towards it.
     void migrateslots(Call call) {
-        if (!state.slots().isMaster()) {
+        if (!servingState.slotMap().isMaster()) {
             throw CommandException.error("CLUSTER MIGRATESLOTS is only for masters");
         }
         boolean hasRate = call.at(call.count() - 2).is("MAXRATE");
-        long rateMax = hasRate ? rate(call, call.count() - 1) : RateLimit.NONE;
+        long rateMax = hasRate ? parseBytesPerSecond(call, call.count() - 1) : RateLimit.UNLIMITED;
         int end = call.count() - (hasRate ? 2 : 0);
         var planned = new ArrayList<SlotMigration>();
         var taken = new ArrayList<SlotRange>();
         for (int at = 2; at < end; ) {
-            if (!isRangesWord(call, at)) {
+            if (!isSlotsrangeKeyword(call, at)) {
                 throw CommandException.SYNTAX;
             }
             var ranges = new BitSet();
             while (at < end && !call.at(at).is("NODE")) {
-                at += isRangesWord(call, at) ? 1 : 0;
-                add(range(call, at), taken, ranges);
+                at += isSlotsrangeKeyword(call, at) ? 1 : 0;
+                addDisjointRange(parseSlotRange(call, at), taken, ranges);
                 at += 2;
             }
             if (at + 1 >= end || ranges.isEmpty()) {
@@ -84,20 +84,20 @@ public final class SlotMigrationCommands implements Family {
         call.reply().ok();
     }
 
-    private static long rate(Call call, int at) {
+    private static long parseBytesPerSecond(Call call, int at) {
         long megabytes = call.longAt(at);
-        if (megabytes < 1 || megabytes > MEGABYTES_MAX) {
-            throw CommandException.error("MAXRATE must be between 1 and " + MEGABYTES_MAX);
+        if (megabytes < 1 || megabytes > RATE_MEGABYTES_MAX) {
+            throw CommandException.error("MAXRATE must be between 1 and " + RATE_MEGABYTES_MAX);
         }
         return megabytes << 20;
     }
 
     /// Whether the argument is SLOTSRANGE. valkey-cli 9.1.2 appends a zero byte to that word.
-    private static boolean isRangesWord(Call call, int at) {
+    private static boolean isSlotsrangeKeyword(Call call, int at) {
         return call.at(at).is("SLOTSRANGE") || call.at(at).is("SLOTSRANGE\0");
     }
 
-    private static SlotRange range(Call call, int at) {
+    private static SlotRange parseSlotRange(Call call, int at) {
         if (at + 1 >= call.count() || call.at(at + 1).is("NODE")) {
             throw CommandException.error("No end slot for final slot range");
         }
@@ -109,7 +109,7 @@ public final class SlotMigrationCommands implements Family {
         return SlotRanges.range(first, last);
     }
 
-    private static void add(SlotRange range, List<SlotRange> taken, BitSet to) {
+    private static void addDisjointRange(SlotRange range, List<SlotRange> taken, BitSet to) {
         for (var other : taken) {
             if (range.getFirst() <= other.getLast() && other.getFirst() <= range.getLast()) {
                 throw CommandException.error("Slot range %d-%d overlaps with previous range %d-%d"
@@ -132,34 +132,34 @@ public final class SlotMigrationCommands implements Family {
         reply.array(all.size());
         for (var migration : all) {
             reply.map(12);
-            field(call, "name", migration.name);
-            field(call, "operation", "EXPORT");
-            field(call, "slot_ranges", text(migration.ranges()));
-            field(call, "target_node", migration.target);
-            field(call, "source_node", migration.source);
-            field(call, "create_time", migration.createdMs / 1000);
-            field(call, "last_update_time", migration.updatedMs() / 1000);
-            field(call, "last_ack_time", migration.updatedMs() / 1000);
-            field(call, "state", migration.state().text);
-            field(call, "message", migration.message());
-            field(call, "remaining_slots", migration.left().cardinality());
-            field(call, "moved_keys", migration.keys());
+            writeField(call, "name", migration.name);
+            writeField(call, "operation", "EXPORT");
+            writeField(call, "slot_ranges", formatRanges(migration.slotRanges()));
+            writeField(call, "target_node", migration.targetNodeId);
+            writeField(call, "source_node", migration.sourceNodeId);
+            writeField(call, "create_time", migration.createdMs / 1000);
+            writeField(call, "last_update_time", migration.updatedMs() / 1000);
+            writeField(call, "last_ack_time", migration.updatedMs() / 1000);
+            writeField(call, "state", migration.state().text);
+            writeField(call, "message", migration.message());
+            writeField(call, "remaining_slots", migration.remainingSlots().cardinality());
+            writeField(call, "moved_keys", migration.movedKeyCount());
         }
     }
 
     /// Valkey writes single slots as ranges, too.
-    static String text(List<SlotRange> ranges) {
+    static String formatRanges(List<SlotRange> ranges) {
         return ranges.stream()
                 .map(range -> range.getFirst() + "-" + range.getLast())
                 .collect(Collectors.joining(" "));
     }
 
-    private static void field(Call call, String name, String value) {
+    private static void writeField(Call call, String name, String value) {
         call.reply().bulk(name);
         call.reply().bulk(value);
     }
 
-    private static void field(Call call, String name, long value) {
+    private static void writeField(Call call, String name, long value) {
         call.reply().bulk(name);
         call.reply().integer(value);
     }

@@ -63,30 +63,30 @@ public final class SlotMigrations implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SlotMigrations.class.getName());
 
     /// About how many keys are copied before the owner of their slots changes. A slot with more keys is moved alone.
-    private static final long KEYS_AT_ONCE = 100_000;
+    private static final long BATCH_KEYS_MAX = 100_000;
 
     /// Slots move in steps of at least this size, even if the target is nearly full.
-    private static final long STEP_BYTES_MIN = 1 << 20;
+    private static final long BATCH_BYTES_MIN = 1 << 20;
 
     /// The maximum number of rounds of sending changes before commands are held back. Clients may change keys faster
     /// than they can be sent.
-    private static final int ROUNDS_MAX = 10;
+    private static final int CATCH_UP_ROUNDS_MAX = 10;
 
-    private static final int SILENCE_SECONDS_MAX = 2;
-    private static final int ANSWER_SECONDS_MAX = 10;
+    private static final int KEEP_ALIVE_SECONDS = 2;
+    private static final int REPLY_TIMEOUT_SECONDS = 10;
 
     /// How many consecutive attempts may fail.
-    private static final int ATTEMPTS = 20;
+    private static final int ATTEMPTS_MAX = 20;
 
     /// Fewer attempts if the target has reached `maxmemory`, because each one fills it, and its clients get OOM.
-    private static final int ATTEMPTS_WITHOUT_MEMORY = 3;
+    private static final int OOM_ATTEMPTS_MAX = 3;
 
     /// How long frozen slots wait for a slow command at first. It is doubled on each retry, because a series of such
     /// commands would otherwise keep the slots from ever moving.
     private static final long SLOW_COMMAND_WAIT_MS = 1_000;
 
     /// The pause after a failed attempt, in which the target can delete copies or get a new master.
-    private static final long RETRY_MS = 500;
+    private static final long RETRY_DELAY_MS = 500;
 
     /// The most migrations, finished or not.
     private static final int HISTORY_MAX =
@@ -95,75 +95,75 @@ public final class SlotMigrations implements AutoCloseable {
     private static final int NAME_BYTES = 20;
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
-    private final Supplier<CommandTable> commands;
+    private final Supplier<CommandTable> commandTable;
     private final LongCommands longCommands;
     private final InternalClients internalClients;
-    private final ControlLink control;
+    private final ControlLink controlLink;
     private final PeerChannels peers;
     private final Clock clock;
-    private final SlotFreeze freeze;
+    private final SlotFreeze slotFreeze;
 
     /// The latest first.
     @GuardedBy("this")
     private final Deque<SlotMigration> migrations = new ArrayDeque<>();
 
-    private @Nullable Thread mover;
+    private @Nullable Thread migrationThread;
 
     /// The longest time for which commands were held back in the current migration. Used only by the migration thread.
-    private long longestHoldNs;
+    private long longestPauseNs;
 
     @GuardedBy("this")
     private boolean isClosed;
 
     /// @param pauseMsMax `cluster-slot-migration-write-pause-timeout`
     public SlotMigrations(
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Journal journal,
-            Supplier<CommandTable> commands,
+            Supplier<CommandTable> commandTable,
             Pauses pauses,
             LongCommands longCommands,
             InternalClients internalClients,
-            ControlLink control,
+            ControlLink controlLink,
             PeerChannels peers,
             Clock clock,
             LongSupplier pauseMsMax) {
-        this.state = state;
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.journal = journal;
-        this.commands = commands;
+        this.commandTable = commandTable;
         this.longCommands = longCommands;
         this.internalClients = internalClients;
-        this.control = control;
+        this.controlLink = controlLink;
         this.peers = peers;
         this.clock = clock;
-        this.freeze = new SlotFreeze(state, pauses, pauseMsMax, MonotonicClock.SYSTEM);
+        this.slotFreeze = new SlotFreeze(servingState, pauses, pauseMsMax, MonotonicClock.SYSTEM);
     }
 
     /// Creates a migration, after checking that it can begin now.
     ///
-    /// @param rateMax bytes per second, or [RateLimit#NONE]
+    /// @param bytesPerSecondMax bytes per second, or [RateLimit#UNLIMITED]
     /// @throws CommandException if this node does not serve the slots, or if the target is not another master
-    SlotMigration plan(BitSet requested, String target, long rateMax) {
-        return plan(newName(), requested, target, rateMax);
+    SlotMigration plan(BitSet requested, String target, long bytesPerSecondMax) {
+        return plan(newName(), requested, target, bytesPerSecondMax);
     }
 
     /// Like [#plan(BitSet, String, long)], for a migration whose name another node has chosen.
-    SlotMigration plan(String name, BitSet requested, String target, long rateMax) {
+    SlotMigration plan(String name, BitSet requested, String target, long bytesPerSecondMax) {
         if (name.length() > 2 * NAME_BYTES) {
             throw CommandException.error("The name of the migration is too long");
         }
-        var slots = state.slots();
+        var slots = servingState.slotMap();
         requireOwned(slots, requested);
-        requireTarget(slots, target);
-        return new SlotMigration(name, requested, slots.self(), target, rateMax, clock.nowMs());
+        requireOtherMaster(slots, target);
+        return new SlotMigration(name, requested, slots.ownNodeId(), target, bytesPerSecondMax, clock.nowMs());
     }
 
     private static void requireOwned(SlotMap slots, BitSet requested) {
-        if (requested.stream().anyMatch(slot -> !slots.isOwnShard(slot))) {
+        if (requested.stream().anyMatch(slot -> !slots.belongsToOwnShard(slot))) {
             throw CommandException.error("Slots are not served by this node");
         }
         if (requested.stream().anyMatch(slot -> slots.stateOf(slot).isMovingKeyByKey())) {
@@ -171,12 +171,12 @@ public final class SlotMigrations implements AutoCloseable {
         }
     }
 
-    private static void requireTarget(SlotMap slots, String node) {
+    private static void requireOtherMaster(SlotMap slots, String node) {
         var shard = slots.shardOfNode(node);
         if (shard == null) {
             throw CommandException.error("Invalid node name: " + node);
         }
-        if (node.equals(slots.self())) {
+        if (node.equals(slots.ownNodeId())) {
             throw CommandException.error("Target node can not be this node");
         }
         if (!shard.getMaster().equals(node)) {
@@ -204,8 +204,8 @@ public final class SlotMigrations implements AutoCloseable {
                     former.name.equals(migration.name) && former.state().isOver());
             migrations.addFirst(migration);
         }
-        SlotMigration.trim(migrations, HISTORY_MAX);
-        startMover();
+        SlotMigration.trimHistory(migrations, HISTORY_MAX);
+        startThreadIfNeeded();
     }
 
     /// @throws CommandException if so many migrations may not be unfinished at once
@@ -218,17 +218,18 @@ public final class SlotMigrations implements AutoCloseable {
     @GuardedBy("this")
     private void requireNotMigrating(SlotMigration requested) {
         for (var other : migrations) {
-            var common = requested.left();
-            common.and(other.left());
+            var common = requested.remainingSlots();
+            common.and(other.remainingSlots());
             if (!other.state().isOver() && !common.isEmpty()) {
                 throw CommandException.error("I am already migrating slot " + common.nextSetBit(0));
             }
         }
     }
 
-    private synchronized void startMover() {
-        if (mover == null && !isClosed) {
-            mover = Thread.ofPlatform().name("slot-migration").daemon().start(this::run);
+    private synchronized void startThreadIfNeeded() {
+        if (migrationThread == null && !isClosed) {
+            migrationThread =
+                    Thread.ofPlatform().name("slot-migration").daemon().start(this::run);
         }
     }
 
@@ -238,7 +239,7 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /// Whether any migration is unfinished.
-    boolean isBusy() {
+    boolean hasUnfinishedMigration() {
         return all().stream().anyMatch(each -> !each.state().isOver());
     }
 
@@ -256,21 +257,21 @@ public final class SlotMigrations implements AutoCloseable {
     /// Cancels a transfer that was interrupted, because this shard has another master now or this process was
     /// restarted. Also limits the wait for a change of owner. Called periodically.
     public void tick() {
-        freeze.tick();
-        var slots = state.slots();
-        if (slots.isMaster() && !state.is(ServingState.REPLICA) && transferFrom(slots) != null) {
-            startMover();
+        slotFreeze.failCommandsIfOverdue();
+        var slots = servingState.slotMap();
+        if (slots.isMaster() && !servingState.is(ServingState.REPLICA) && outgoingTransfer(slots) != null) {
+            startThreadIfNeeded();
         }
     }
 
     private void run() {
         try {
-            for (var next = next(); next != null; next = next()) {
+            for (var next = nextMigration(); next != null; next = nextMigration()) {
                 try {
                     move(next);
                 } catch (RuntimeException failure) {
                     LOG.log(Level.SEVERE, "A migration of slots has failed", failure);
-                    next.enter(SlotMigration.State.FAILED, "an error of the node: see its log", clock.nowMs());
+                    next.enterState(SlotMigration.State.FAILED, "an error of the node: see its log", clock.nowMs());
                     next.endCommit(clock.nowMs());
                 }
             }
@@ -280,12 +281,12 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /// The oldest migration that is not over; null if the thread must end.
-    private @Nullable SlotMigration next() {
+    private @Nullable SlotMigration nextMigration() {
         cancelAbandonedTransfer();
-        return oldest();
+        return oldestUnfinished();
     }
 
-    private synchronized @Nullable SlotMigration oldest() {
+    private synchronized @Nullable SlotMigration oldestUnfinished() {
         var waiting = migrations.descendingIterator();
         while (waiting.hasNext()) {
             var migration = waiting.next();
@@ -293,28 +294,28 @@ public final class SlotMigrations implements AutoCloseable {
                 return migration;
             }
         }
-        mover = null;
+        migrationThread = null;
         return null;
     }
 
     private void move(SlotMigration migration) throws InterruptedException {
-        migration.enter(SlotMigration.State.MOVING, "", clock.nowMs());
-        longestHoldNs = 0;
-        var target = state.slots().node(migration.target);
+        migration.enterState(SlotMigration.State.MOVING, "", clock.nowMs());
+        longestPauseNs = 0;
+        var target = servingState.slotMap().node(migration.targetNodeId);
         if (target == null) {
-            migration.enter(SlotMigration.State.FAILED, "Unknown node " + migration.target, clock.nowMs());
+            migration.enterState(SlotMigration.State.FAILED, "Unknown node " + migration.targetNodeId, clock.nowMs());
             return;
         }
         int failures = 0;
-        var limit = new RateLimit(migration.rateMax, MonotonicClock.SYSTEM);
+        var limit = new RateLimit(migration.bytesPerSecondMax, MonotonicClock.SYSTEM);
         var channel = peers.builderFor(target)
                 .disableRetry()
-                .keepAliveTime(SILENCE_SECONDS_MAX, TimeUnit.SECONDS)
-                .keepAliveTimeout(SILENCE_SECONDS_MAX, TimeUnit.SECONDS)
+                .keepAliveTime(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
+                .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .build();
         try {
             while (true) {
-                var slots = state.slots();
+                var slots = servingState.slotMap();
                 var left = remainingSlots(migration, slots);
                 if (left.isEmpty()) {
                     break;
@@ -322,8 +323,8 @@ public final class SlotMigrations implements AutoCloseable {
                 if (migration.state().isOver()) {
                     return;
                 }
-                if (left.stream().noneMatch(slots::isOwnShard)) {
-                    migration.enter(
+                if (left.stream().noneMatch(slots::belongsToOwnShard)) {
+                    migration.enterState(
                             SlotMigration.State.FAILED,
                             "Slots are not served by this node any more: "
                                     + SlotRanges.format(SlotRanges.fromBitSet(left)),
@@ -334,36 +335,36 @@ public final class SlotMigrations implements AutoCloseable {
                 migration.endCommit(clock.nowMs());
                 if (reason == null) {
                     failures = 0;
-                } else if (++failures >= (reason.contains("OOM ") ? ATTEMPTS_WITHOUT_MEMORY : ATTEMPTS)) {
+                } else if (++failures >= (reason.contains("OOM ") ? OOM_ATTEMPTS_MAX : ATTEMPTS_MAX)) {
                     fail(migration, reason);
                     return;
                 } else {
-                    migration.failedOnce(reason);
-                    Thread.sleep(RETRY_MS);
+                    migration.recordFailedAttempt(reason);
+                    Thread.sleep(RETRY_DELAY_MS);
                 }
             }
         } finally {
             channel.shutdownNow();
         }
-        migration.held(TimeUnit.NANOSECONDS.toMillis(longestHoldNs));
-        migration.enter(SlotMigration.State.SUCCESS, "", clock.nowMs());
+        migration.recordPause(TimeUnit.NANOSECONDS.toMillis(longestPauseNs));
+        migration.enterState(SlotMigration.State.SUCCESS, "", clock.nowMs());
         LOG.log(
                 Level.INFO,
                 "Slots {0} have moved to {1}:{2} with {3} keys. Commands on them waited {4} ms at most",
                 new Object[] {
-                    SlotRanges.format(migration.ranges()),
+                    SlotRanges.format(migration.slotRanges()),
                     target.getHost(),
                     Integer.toString(target.getPort()),
-                    Long.toString(migration.keys()),
-                    Long.toString(TimeUnit.NANOSECONDS.toMillis(longestHoldNs))
+                    Long.toString(migration.movedKeyCount()),
+                    Long.toString(TimeUnit.NANOSECONDS.toMillis(longestPauseNs))
                 });
     }
 
     private void fail(SlotMigration migration, String reason) {
         LOG.log(Level.WARNING, "Slots {0} were not moved: {1}. To try again, use CLUSTER MIGRATESLOTS", new Object[] {
-            SlotRanges.format(SlotRanges.fromBitSet(migration.left())), reason
+            SlotRanges.format(SlotRanges.fromBitSet(migration.remainingSlots())), reason
         });
-        migration.enter(SlotMigration.State.FAILED, reason, clock.nowMs());
+        migration.enterState(SlotMigration.State.FAILED, reason, clock.nowMs());
     }
 
     /// Moves the first of the slots that are left.
@@ -374,13 +375,14 @@ public final class SlotMigrations implements AutoCloseable {
             throws InterruptedException {
         SlotLoadsReply target;
         try {
-            target = loadsOf(channel);
+            target = fetchSlotLoads(channel);
         } catch (StatusRuntimeException unanswered) {
             return "the target does not answer: " + PeerErrors.describe(unanswered);
         }
         var batch = nextBatch(
-                left, slots, target.hasRoomBytes() ? Math.max(STEP_BYTES_MIN, target.getRoomBytes()) : Long.MAX_VALUE);
-        var refusal = OrphanedKeys.refusal(batch, state.slots(), migration.target, target.getKeysList());
+                left, slots, target.hasRoomBytes() ? Math.max(BATCH_BYTES_MIN, target.getRoomBytes()) : Long.MAX_VALUE);
+        var refusal =
+                OrphanedKeys.refusalReason(batch, servingState.slotMap(), migration.targetNodeId, target.getKeysList());
         if (!refusal.isEmpty()) {
             fail(migration, refusal);
             return refusal;
@@ -390,15 +392,15 @@ public final class SlotMigrations implements AutoCloseable {
                 .sum();
         var reason = transfer(batch, migration, limit, channel);
         if (reason == null) {
-            migration.moved(batch, keys, clock.nowMs());
+            migration.recordMovedSlots(batch, keys, clock.nowMs());
         }
         return reason;
     }
 
-    private static SlotLoadsReply loadsOf(ManagedChannel target) {
+    private static SlotLoadsReply fetchSlotLoads(ManagedChannel target) {
         try {
             return SlotBalanceGrpc.newBlockingStub(target)
-                    .withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS)
+                    .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .loads(SlotLoadsRequest.newBuilder().setAlways(true).build());
         } catch (StatusRuntimeException unanswered) {
             if (unanswered.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
@@ -415,12 +417,12 @@ public final class SlotMigrations implements AutoCloseable {
         long bytes = 0;
         try (var sizes = new SlotSizes(keyspace)) {
             for (int slot = left.nextSetBit(0); slot >= 0; slot = left.nextSetBit(slot + 1)) {
-                if (!slots.isOwnShard(slot)) {
+                if (!slots.belongsToOwnShard(slot)) {
                     continue; // another command has moved it
                 }
                 count += keyspace.size(SlotReceiver.DATABASE, slot);
-                bytes += bytesMax == Long.MAX_VALUE ? 0 : sizes.bytes(slot);
-                if ((count > KEYS_AT_ONCE || bytes > bytesMax) && !batch.isEmpty()) {
+                bytes += bytesMax == Long.MAX_VALUE ? 0 : sizes.estimateBytes(slot);
+                if ((count > BATCH_KEYS_MAX || bytes > bytesMax) && !batch.isEmpty()) {
                     break;
                 }
                 batch.set(slot);
@@ -431,13 +433,13 @@ public final class SlotMigrations implements AutoCloseable {
 
     /// The slots that the target does not have yet. Another command may have moved some of them.
     private BitSet remainingSlots(SlotMigration migration, SlotMap slots) {
-        var target = slots.shardOfNode(migration.target);
-        var arrived = migration.left();
+        var target = slots.shardOfNode(migration.targetNodeId);
+        var arrived = migration.remainingSlots();
         arrived.and(SlotRanges.of(target == null ? List.of() : target.getSlotsList()));
         if (!arrived.isEmpty()) {
-            migration.moved(arrived, 0, clock.nowMs());
+            migration.recordMovedSlots(arrived, 0, clock.nowMs());
         }
-        return migration.left();
+        return migration.remainingSlots();
     }
 
     /// Moves some slots.
@@ -447,20 +449,20 @@ public final class SlotMigrations implements AutoCloseable {
             throws InterruptedException {
         var begun = propose(TransferSlots.newBuilder()
                 .setStep(Step.BEGIN)
-                .setTargetId(migration.target)
+                .setTargetId(migration.targetNodeId)
                 .addAllSlots(SlotRanges.fromBitSet(batch)));
         if (!begun.getAccepted()) {
             return begun.getReason();
         }
-        var slots = new SlotMap(begun.getMap(), state.slots().self());
-        var transfer = transferFrom(slots);
-        var own = slots.shardOfNode(slots.self());
+        var slots = new SlotMap(begun.getMap(), servingState.slotMap().ownNodeId());
+        var transfer = outgoingTransfer(slots);
+        var own = slots.shardOfNode(slots.ownNodeId());
         if (transfer == null || own == null) {
             return "this node is not the master of its shard any more";
         }
-        var receiver = slots.shardOfNode(migration.target);
+        var receiver = slots.shardOfNode(migration.targetNodeId);
         if (receiver != null && receiver.getSlotsCount() == 0) {
-            var refusal = FunctionCopy.send(internalClients, channel, begun.getMap(), transfer);
+            var refusal = FunctionCopy.sendFunctions(internalClients, channel, begun.getMap(), transfer);
             if (!refusal.isEmpty()) {
                 return "the target rejected the functions of this node: " + refusal;
             }
@@ -469,19 +471,19 @@ public final class SlotMigrations implements AutoCloseable {
         try (var sender = new SlotSender(
                 keyspace,
                 journal,
-                commands.get(),
+                commandTable.get(),
                 longCommands,
                 channel,
                 begun.getMap(),
                 transfer,
                 limit,
-                () -> migration.state().isOver() || hasFailedOver(migration) || freeze.isOverdue())) {
+                () -> migration.state().isOver() || hasFailedOver(migration) || slotFreeze.isOverdue())) {
             for (int slot = batch.nextSetBit(0); slot >= 0; slot = batch.nextSetBit(slot + 1)) {
-                sender.send(slot);
+                sender.sendSlot(slot);
             }
             catchUp(sender, migration);
             for (long waitMs = SLOW_COMMAND_WAIT_MS; !tryFreeze(transfer, batch, waitMs); waitMs *= 2) {
-                if (freeze.isOverdue()) {
+                if (slotFreeze.isOverdue()) {
                     return "a slow command did not end within cluster-slot-migration-write-pause-timeout";
                 }
                 awaitSlowCommands(batch, migration);
@@ -491,7 +493,7 @@ public final class SlotMigrations implements AutoCloseable {
             long targetEpoch = sender.confirm().getEpoch();
             return commit(migration, transfer, own.getEpoch(), targetEpoch);
         } catch (IOException failed) {
-            if (freeze.isOverdue()) {
+            if (slotFreeze.isOverdue()) {
                 return "the target did not confirm the last changes within cluster-slot-migration-write-pause-timeout";
             }
             return hasFailedOver(migration)
@@ -500,7 +502,7 @@ public final class SlotMigrations implements AutoCloseable {
         } catch (UncheckedIOException noMemory) {
             return String.valueOf(noMemory.getMessage());
         } finally {
-            longestHoldNs = Math.max(longestHoldNs, freeze.end());
+            longestPauseNs = Math.max(longestPauseNs, slotFreeze.end());
         }
     }
 
@@ -510,16 +512,16 @@ public final class SlotMigrations implements AutoCloseable {
         int rounds = 0;
         do {
             sender.confirm();
-            awaitMajority(migration);
-        } while (sender.sendChanges() && ++rounds < ROUNDS_MAX);
+            awaitSentinelMajority(migration);
+        } while (sender.sendChanges() && ++rounds < CATCH_UP_ROUNDS_MAX);
     }
 
     /// Returns just after a majority of the sentinels has committed a proposal that changes nothing.
     ///
     /// @throws IOException if they do not, or if the migration was cancelled meanwhile
-    private void awaitMajority(SlotMigration migration) throws IOException {
-        var reply = control.proposeAndWait(Proposal.newBuilder()
-                .setAssign(AssignSlots.newBuilder().setNodeId(migration.source))
+    private void awaitSentinelMajority(SlotMigration migration) throws IOException {
+        var reply = controlLink.proposeAndWait(Proposal.newBuilder()
+                .setAssign(AssignSlots.newBuilder().setNodeId(migration.sourceNodeId))
                 .build());
         if (!reply.getAccepted() || migration.state().isOver()) {
             throw new IOException(reply.getAccepted() ? "cancelled" : reply.getReason());
@@ -529,24 +531,24 @@ public final class SlotMigrations implements AutoCloseable {
     /// Whether the source or the target is not a master any more. The transfer cannot be committed then, so clients
     /// must not wait for the answer of a target that hangs.
     private boolean hasFailedOver(SlotMigration migration) {
-        var slots = state.slots();
-        var receiver = slots.shardOfNode(migration.target);
-        return !slots.isMaster() || receiver == null || !receiver.getMaster().equals(migration.target);
+        var slots = servingState.slotMap();
+        var receiver = slots.shardOfNode(migration.targetNodeId);
+        return !slots.isMaster() || receiver == null || !receiver.getMaster().equals(migration.targetNodeId);
     }
 
     /// Holds back commands on the slots, and waits for those in progress.
     ///
     /// @return false if a slow command has not ended in time. Other clients should not wait for it
     private boolean tryFreeze(SlotTransfer transfer, BitSet slots, long waitMs) {
-        freeze.begin(transfer.getSlotsList());
+        slotFreeze.begin(transfer.getSlotsList());
         long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
-        return awaitRunningCommands(slots, () -> System.nanoTime() - endNs > 0 || freeze.isOverdue());
+        return awaitRunningCommands(slots, () -> System.nanoTime() - endNs > 0 || slotFreeze.isOverdue());
     }
 
     /// Serves the frozen slots again, and waits for the commands in progress.
     private void awaitSlowCommands(BitSet slots, SlotMigration migration) throws IOException {
-        longestHoldNs = Math.max(longestHoldNs, freeze.end());
-        migration.enter(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
+        longestPauseNs = Math.max(longestPauseNs, slotFreeze.end());
+        migration.enterState(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
         if (!awaitRunningCommands(slots, () -> migration.state().isOver() || hasFailedOver(migration))) {
             throw new IOException("cancelled");
         }
@@ -566,7 +568,7 @@ public final class SlotMigrations implements AutoCloseable {
         if (!migration.beginCommit()) {
             return "cancelled";
         }
-        freeze.beforeCommit(migration);
+        slotFreeze.beforeCommit(migration);
         var reply = propose(TransferSlots.newBuilder()
                 .setStep(Step.COMMIT)
                 .setBegan(transfer.getBegan())
@@ -576,11 +578,11 @@ public final class SlotMigrations implements AutoCloseable {
             return null;
         }
         var reason = reply.getReason();
-        while (!isClosed() && state.slots().isMaster() && !cancelTransfer(transfer)) {
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
+        while (!isClosed() && servingState.slotMap().isMaster() && !cancelTransfer(transfer)) {
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_DELAY_MS));
         }
         int first = transfer.getSlots(0).getFirst();
-        return state.slots().isOwnShard(first) ? reason : null;
+        return servingState.slotMap().belongsToOwnShard(first) ? reason : null;
     }
 
     /// Asks the sentinels to cancel the transfer.
@@ -592,22 +594,22 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     private void cancelAbandonedTransfer() {
-        var left = transferFrom(state.slots());
+        var left = outgoingTransfer(servingState.slotMap());
         if (left != null) {
             cancelTransfer(left);
         }
     }
 
     private ProposalReply propose(TransferSlots.Builder change) {
-        return control.proposeAndWait(Proposal.newBuilder()
-                .setTransfer(change.setSourceId(state.slots().self()))
+        return controlLink.proposeAndWait(Proposal.newBuilder()
+                .setTransfer(change.setSourceId(servingState.slotMap().ownNodeId()))
                 .build());
     }
 
     /// The transfer that this node's shard has begun.
-    private static @Nullable SlotTransfer transferFrom(SlotMap slots) {
-        var own = slots.shardOfNode(slots.self());
-        return slots.map().getTransfersList().stream()
+    private static @Nullable SlotTransfer outgoingTransfer(SlotMap slots) {
+        var own = slots.shardOfNode(slots.ownNodeId());
+        return slots.clusterMap().getTransfersList().stream()
                 .filter(transfer -> own != null && transfer.getSource().equals(own.getId()))
                 .findFirst()
                 .orElse(null);
@@ -620,8 +622,8 @@ public final class SlotMigrations implements AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
-        if (mover != null) {
-            mover.interrupt();
+        if (migrationThread != null) {
+            migrationThread.interrupt();
         }
     }
 }

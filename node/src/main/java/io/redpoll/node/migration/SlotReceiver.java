@@ -53,18 +53,18 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     static final int DATABASE = 0;
 
     /// The timeout for writing to disk and to a replica. Clients of the source may be waiting.
-    private static final long SAFE_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long DURABILITY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// How often to check that. The check runs only for a confirmation, and does not justify a listener on each
     /// acknowledgement of a replica.
-    private static final long POLL_NS = TimeUnit.MICROSECONDS.toNanos(200);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MICROSECONDS.toNanos(200);
 
     /// How long to wait for memory, like the writes of clients.
-    private static final long ROOM_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long MEMORY_WAIT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
     private static final String TRANSFER_ENDED = "the transfer is over";
     private static final String NO_MEMORY = "the target has not enough memory to receive the keys";
-    private static final String NOT_SAFE =
+    private static final String NOT_DURABLE =
             "the shard that gets the slot has no connected replica, or its replicas or its disk are too"
                     + " slow. CLUSTER FORGET removes a replica that will not come back";
 
@@ -72,43 +72,43 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private static final long BUFFERED_BYTES_MAX = 2_000L << 20;
 
     /// How many calls may wait for a replica at once. Each of them polls.
-    private static final int SAFETY_WAITS_MAX = 32;
+    private static final int DURABILITY_WAITS_MAX = 32;
 
-    private final Semaphore safetyWaits = new Semaphore(SAFETY_WAITS_MAX);
+    private final Semaphore durabilityWaitPermits = new Semaphore(DURABILITY_WAITS_MAX);
     private final AtomicLong bufferedBytes = new AtomicLong();
-    private final HeapAccount parsedCommands = HeapBudget.COMMANDS.openAccount();
-    private final ServingState state;
+    private final HeapAccount parsedCommandsHeap = HeapBudget.COMMANDS.openAccount();
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
     private final InternalClients internalClients;
     private final LongSupplier flushCount;
-    private final StaleKeyCleaner copies;
-    private final Consumer<ClusterMap> maps;
-    private final LongPredicate isSafe;
+    private final StaleKeyCleaner staleKeyCleaner;
+    private final Consumer<ClusterMap> applyClusterMap;
+    private final LongPredicate isPositionDurable;
 
     /// The calls that are processing a message at the moment, each with a future that completes afterwards.
-    private final Map<Receiving, CompletableFuture<@Nullable Void>> busy = new ConcurrentHashMap<>();
+    private final Map<Receiving, CompletableFuture<@Nullable Void>> busyCalls = new ConcurrentHashMap<>();
 
     /// @param flushCount how many commands have emptied a database or swapped it with another
-    /// @param maps applies a cluster map from the source; returns when it is in use
-    /// @param isSafe whether the journal up to a position would survive the loss of this node
+    /// @param applyClusterMap applies a cluster map from the source; returns when it is in use
+    /// @param isPositionDurable whether the journal up to a position would survive the loss of this node
     public SlotReceiver(
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Journal journal,
             InternalClients internalClients,
             LongSupplier flushCount,
-            StaleKeyCleaner copies,
-            Consumer<ClusterMap> maps,
-            LongPredicate isSafe) {
-        this.state = state;
+            StaleKeyCleaner staleKeyCleaner,
+            Consumer<ClusterMap> applyClusterMap,
+            LongPredicate isPositionDurable) {
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.journal = journal;
         this.internalClients = internalClients;
         this.flushCount = flushCount;
-        this.copies = copies;
-        this.maps = maps;
-        this.isSafe = isSafe;
+        this.staleKeyCleaner = staleKeyCleaner;
+        this.applyClusterMap = applyClusterMap;
+        this.isPositionDurable = isPositionDurable;
     }
 
     @Override
@@ -124,7 +124,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                     .asException());
             return;
         }
-        var refusal = request.getKeysCount() > 0 ? deleteKeys(request) : deleteCopies(request.getSlot());
+        var refusal = request.getKeysCount() > 0 ? deleteKeysInDoubt(request) : deleteStaleCopies(request.getSlot());
         reply.onNext(DeleteCopiesReply.newBuilder()
                 .setRefusal(refusal == null ? "" : refusal)
                 .build());
@@ -134,9 +134,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// Deletes the copies of [KeysInDoubt], and waits until the deletion would survive a failover.
     ///
     /// @return null on success, otherwise the reason for the failure
-    private @Nullable String deleteKeys(DeleteCopiesRequest request) {
-        long masterPeriod = state.masterPeriod();
-        var slots = state.slots();
+    private @Nullable String deleteKeysInDoubt(DeleteCopiesRequest request) {
+        long masterPeriod = servingState.masterGeneration();
+        var slots = servingState.slotMap();
         var move = slots.move(request.getSlot());
         if (move == null
                 || move.getBegan() != request.getMoveBegan()
@@ -158,10 +158,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         } catch (TooManyClientsException e) {
             return ErrorText.of(e);
         }
-        if (!isSafeSoon(journal.end())) {
-            return NOT_SAFE;
+        if (!awaitDurable(journal.end())) {
+            return NOT_DURABLE;
         }
-        return masterPeriod != 0 && masterPeriod == state.masterPeriod()
+        return masterPeriod != 0 && masterPeriod == servingState.masterGeneration()
                 ? null
                 : "this node is not the master of the target shard";
     }
@@ -170,14 +170,14 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// failover. The slot then stays empty until keys move here or the slot belongs to this shard again.
     ///
     /// @return null on success, otherwise the reason for the failure
-    public @Nullable String deleteCopies(int slot) {
-        long masterPeriod = state.masterPeriod();
+    public @Nullable String deleteStaleCopies(int slot) {
+        long masterPeriod = servingState.masterGeneration();
         var requested = new BitSet();
         requested.set(slot);
-        awaitEarlierTransfers(requested, state.slots().version());
+        awaitEarlierTransfers(requested, servingState.slotMap().version());
         try {
             if (keyspace.size(DATABASE, slot) > 0) {
-                copies.delete(slot);
+                staleKeyCleaner.deleteStaleKeys(slot);
             }
         } catch (TooManyClientsException e) {
             return ErrorText.of(e);
@@ -185,11 +185,12 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             Thread.currentThread().interrupt();
             return "the node is shutting down";
         }
-        if (!isSafeSoon(journal.end())) {
-            return NOT_SAFE;
+        if (!awaitDurable(journal.end())) {
+            return NOT_DURABLE;
         }
-        boolean isAnyLeft = state.slots().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0;
-        return masterPeriod == 0 || masterPeriod != state.masterPeriod() || isAnyLeft
+        boolean isAnyLeft =
+                servingState.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0;
+        return masterPeriod == 0 || masterPeriod != servingState.masterGeneration() || isAnyLeft
                 ? "the target cannot delete its old copies of keys in hash slot " + slot + " now, try again"
                 : null;
     }
@@ -199,8 +200,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     ///
     /// @param version transfers that began before this version of the cluster map are waited for
     private void awaitEarlierTransfers(BitSet slots, long version) {
-        busy.forEach((other, processed) -> {
-            if (other.isBefore(slots, version)) {
+        busyCalls.forEach((other, processed) -> {
+            if (other.isEarlierTransferOf(slots, version)) {
                 processed.join();
             }
         });
@@ -213,17 +214,17 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private @Nullable InternalClient client;
 
         /// The version of the cluster map in which the transfer began.
-        private volatile long began;
+        private volatile long beganAtMapVersion;
 
         /// The slots of the transfer; empty until they are known.
-        private volatile BitSet arriving = new BitSet();
+        private volatile BitSet arrivingSlots = new BitSet();
 
         /// This node's `ServingState.masterPeriod()` when the transfer began. If that value changes, some received
         /// keys may have been lost.
         private long masterPeriod;
 
         /// The number of flushes before the first key arrived.
-        private long flushes;
+        private long flushCountAtStart;
 
         private long ownBufferedBytes;
         private boolean hasMap;
@@ -235,53 +236,53 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         @Override
         public void onNext(SlotData data) {
             var processed = new CompletableFuture<@Nullable Void>();
-            busy.put(this, processed);
+            busyCalls.put(this, processed);
             try {
                 process(data);
             } finally {
-                busy.remove(this);
+                busyCalls.remove(this);
                 processed.complete(null);
             }
         }
 
-        boolean isBefore(BitSet slots, long version) {
-            return arriving.intersects(slots) && began < version;
+        boolean isEarlierTransferOf(BitSet slots, long version) {
+            return arrivingSlots.intersects(slots) && beganAtMapVersion < version;
         }
 
         private void process(SlotData data) {
             if (data.hasMap()) {
                 if (hasMap) {
                     // With another version, this call could wait for a transfer that waits for it.
-                    refuseIf(client == null ? "" : "the call has already begun a transfer");
+                    refuseIfFailed(client == null ? "" : "the call has already begun a transfer");
                     return;
                 }
                 hasMap = true;
-                maps.accept(data.getMap());
+                applyClusterMap.accept(data.getMap());
                 try {
                     client = internalClients.open().withoutExpiry();
                 } catch (TooManyClientsException e) {
-                    refuseIf(ErrorText.of(e));
+                    refuseIfFailed(ErrorText.of(e));
                     return;
                 }
-                began = data.getBegan();
-                masterPeriod = state.masterPeriod();
-                refuseIf(begin(client));
-                flushes = flushCount.getAsLong();
+                beganAtMapVersion = data.getBegan();
+                masterPeriod = servingState.masterGeneration();
+                refuseIfFailed(begin(client));
+                flushCountAtStart = flushCount.getAsLong();
             }
             if (client != null) {
-                refuseIf(lossReason(state.slots()));
+                refuseIfFailed(lossReason(servingState.slotMap()));
             }
             if (client != null
                     && !data.getCommands().isEmpty()
-                    && !chargeBuffer(data.getCommands().size())) {
-                refuseIf(NO_MEMORY);
+                    && !tryChargeBuffer(data.getCommands().size())) {
+                refuseIfFailed(NO_MEMORY);
             }
             if (client != null && !data.getCommands().isEmpty()) {
                 client.commandBuffer()
                         .append(Unpooled.directBuffer(data.getCommands().size())
                                 .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
                 if (!data.getUnfinished()) {
-                    refuseIf(chargeAndRun(client));
+                    refuseIfFailed(chargeAndRun(client));
                     releaseBuffer();
                 }
             }
@@ -291,10 +292,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         /// Returns whether the commands fit. They need room for three more copies: the data, a record, the journal.
-        private boolean chargeBuffer(int bytes) {
+        private boolean tryChargeBuffer(int bytes) {
             ownBufferedBytes += bytes;
             long total = bufferedBytes.addAndGet(bytes);
-            return total <= BUFFERED_BYTES_MAX && hasRoomSoon(MemoryCeiling.PROCESS, 3 * total);
+            return total <= BUFFERED_BYTES_MAX && awaitMemoryRoom(MemoryCeiling.PROCESS, 3 * total);
         }
 
         private void releaseBuffer() {
@@ -304,48 +305,50 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         /// The reason why received keys may have been lost, so that the copy must start again; empty if none were lost.
         private String lossReason(SlotMap slots) {
-            if (transfer(slots, began) == null) {
+            if (incomingTransfer(slots, beganAtMapVersion) == null) {
                 return TRANSFER_ENDED; // the source was suspended, or a shard has another master
             }
-            if (state.masterPeriod() != masterPeriod) {
+            if (servingState.masterGeneration() != masterPeriod) {
                 return "this node is not the master of the target shard any more";
             }
-            return flushCount.getAsLong() == flushes ? "" : "the database of the target was emptied meanwhile";
+            return flushCount.getAsLong() == flushCountAtStart
+                    ? ""
+                    : "the database of the target was emptied meanwhile";
         }
 
         private void confirm(InternalClient writer) {
-            if (!isSafeSoon(writer.writtenPosition())) {
-                refuseIf(NOT_SAFE);
+            if (!awaitDurable(writer.writtenPosition())) {
+                refuseIfFailed(NOT_DURABLE);
                 return;
             }
-            var slots = state.slots();
+            var slots = servingState.slotMap();
             var loss = lossReason(slots);
             if (!loss.isEmpty()) {
-                refuseIf(loss);
+                refuseIfFailed(loss);
                 return;
             }
-            var own = slots.shardOfNode(slots.self());
-            state.noteConfirmedTransfer();
+            var own = slots.shardOfNode(slots.ownNodeId());
+            servingState.recordConfirmedTransfer();
             reply.onNext(SlotsReceived.newBuilder()
                     .setEpoch(own == null ? 0 : own.getEpoch())
                     .build());
         }
 
         private String begin(InternalClient writer) {
-            var transfer = transfer(state.slots(), began);
+            var transfer = incomingTransfer(servingState.slotMap(), beganAtMapVersion);
             if (transfer == null) {
                 return "this node is not the master of the target shard";
             }
             var slots = SlotRanges.of(transfer.getSlotsList());
-            arriving = slots;
-            awaitEarlierTransfers(slots, began);
+            arrivingSlots = slots;
+            awaitEarlierTransfers(slots, beganAtMapVersion);
             // From now on, a later transfer waits for this one. But such a transfer may have begun already.
-            var refusal = transfer(state.slots(), began) == null ? TRANSFER_ENDED : "";
+            var refusal = incomingTransfer(servingState.slotMap(), beganAtMapVersion) == null ? TRANSFER_ENDED : "";
             for (int slot = slots.nextSetBit(0); slot >= 0 && refusal.isEmpty(); slot = slots.nextSetBit(slot + 1)) {
                 refusal = deleteOldKeys(writer, slot);
             }
             // Check durability now as well as at the end, so that a long copy is not made in vain.
-            return refusal.isEmpty() && !isSafeSoon(writer.writtenPosition()) ? NOT_SAFE : refusal;
+            return refusal.isEmpty() && !awaitDurable(writer.writtenPosition()) ? NOT_DURABLE : refusal;
         }
 
         /// Deletes keys that remain from an earlier attempt.
@@ -359,7 +362,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private String chargeAndRun(InternalClient writer) {
             long bytes = writer.parsedBytesMax();
-            if (!holdsWithin(ROOM_NS_MAX, () -> parsedCommands.tryCharge(bytes))) {
+            if (!awaitCondition(MEMORY_WAIT_TIMEOUT_NS, () -> parsedCommandsHeap.tryCharge(bytes))) {
                 return NO_MEMORY;
             }
             try {
@@ -367,7 +370,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                                 () -> run(writer), Context.currentContextExecutor(MigrationThreads.POOL))
                         .join();
             } finally {
-                parsedCommands.release(bytes);
+                parsedCommandsHeap.release(bytes);
             }
         }
 
@@ -392,32 +395,32 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return !Context.current().isCancelled();
         }
 
-        private void refuseIf(String reason) {
+        private void refuseIfFailed(String reason) {
             if (!reason.isEmpty()) {
-                release(); // first, because gRPC throws if the source has cancelled the call
+                releaseResources(); // first, because gRPC throws if the source has cancelled the call
                 reply.onNext(SlotsReceived.newBuilder().setRefusal(reason).build());
-                end();
+                endCall();
             }
         }
 
         @Override
         public void onCompleted() {
             if (client != null) {
-                end();
+                endCall();
             }
         }
 
-        private void end() {
-            release();
+        private void endCall() {
+            releaseResources();
             reply.onCompleted();
         }
 
         @Override
         public void onError(Throwable sourceGone) {
-            release();
+            releaseResources();
         }
 
-        private void release() {
+        private void releaseResources() {
             releaseBuffer();
             if (client != null) {
                 client.close();
@@ -427,41 +430,41 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     }
 
     /// The transfer to this node's shard; null if there is none, or if this node is not the shard's master.
-    private @Nullable SlotTransfer transfer(SlotMap slots, long began) {
-        var own = slots.shardOfNode(slots.self());
-        if (own == null || !slots.isMaster() || state.is(ServingState.REPLICA)) {
+    private @Nullable SlotTransfer incomingTransfer(SlotMap slots, long beganAtMapVersion) {
+        var own = slots.shardOfNode(slots.ownNodeId());
+        if (own == null || !slots.isMaster() || servingState.is(ServingState.REPLICA)) {
             return null;
         }
-        return slots.map().getTransfersList().stream()
-                .filter(transfer ->
-                        transfer.getBegan() == began && transfer.getTarget().equals(own.getId()))
+        return slots.clusterMap().getTransfersList().stream()
+                .filter(transfer -> transfer.getBegan() == beganAtMapVersion
+                        && transfer.getTarget().equals(own.getId()))
                 .findFirst()
                 .orElse(null);
     }
 
     /// Waits for room, because a shortage usually ends when the journal is written or memory is defragmented.
-    static boolean hasRoomSoon(MemoryCeiling ceiling, long bytes) {
-        return holdsWithin(ROOM_NS_MAX, () -> bytes <= ceiling.availableBytes());
+    static boolean awaitMemoryRoom(MemoryCeiling ceiling, long bytes) {
+        return awaitCondition(MEMORY_WAIT_TIMEOUT_NS, () -> bytes <= ceiling.availableBytes());
     }
 
-    private boolean isSafeSoon(long position) {
-        if (!safetyWaits.tryAcquire()) {
-            return isSafe.test(position);
+    private boolean awaitDurable(long position) {
+        if (!durabilityWaitPermits.tryAcquire()) {
+            return isPositionDurable.test(position);
         }
         try {
-            return holdsWithin(SAFE_NS_MAX, () -> isSafe.test(position));
+            return awaitCondition(DURABILITY_TIMEOUT_NS, () -> isPositionDurable.test(position));
         } finally {
-            safetyWaits.release();
+            durabilityWaitPermits.release();
         }
     }
 
-    private static boolean holdsWithin(long timeoutNs, BooleanSupplier condition) {
+    private static boolean awaitCondition(long timeoutNs, BooleanSupplier condition) {
         long beganNs = System.nanoTime();
         while (!condition.getAsBoolean()) {
             if (System.nanoTime() - beganNs > timeoutNs) {
                 return false;
             }
-            LockSupport.parkNanos(POLL_NS);
+            LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
         return true;
     }

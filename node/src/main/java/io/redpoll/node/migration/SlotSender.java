@@ -42,7 +42,7 @@ final class SlotSender implements AutoCloseable {
     private static final int SIZE_SAMPLES = 16;
 
     private static final int MESSAGE_BYTES_MAX = 1 << 20;
-    private static final int FEW_BYTES_MAX = 64 << 10;
+    private static final int CAUGHT_UP_BYTES_MAX = 64 << 10;
 
     /// How often to check for cancellation while waiting for the target.
     private static final long CANCEL_CHECK_MS = 10;
@@ -51,12 +51,12 @@ final class SlotSender implements AutoCloseable {
     private final Journal journal;
     private final LongCommands longCommands;
     private final Access access;
-    private final RateLimit limit;
-    private final RateLimit unlimited = new RateLimit(RateLimit.NONE, MonotonicClock.SYSTEM);
+    private final RateLimit rateLimit;
+    private final RateLimit noRateLimit = new RateLimit(RateLimit.UNLIMITED, MonotonicClock.SYSTEM);
     private final BooleanSupplier isCancelled;
-    private final Call call = new Call();
+    private final Call receiverCall = new Call();
     private final StreamObserver<SlotData> requests;
-    private final MigrationBuffer pieces = new MigrationBuffer(MemoryCeiling.PROCESS);
+    private final MigrationBuffer migrationBuffer = new MigrationBuffer(MemoryCeiling.PROCESS);
     private final SlotChanges changes;
     private final NativeBytes keyBytes = new NativeBytes();
 
@@ -65,8 +65,8 @@ final class SlotSender implements AutoCloseable {
     /// @param target the connection to the target; the caller keeps ownership. It must not retry calls, because
     ///     gRPC would then keep messages whose bytes are freed
     /// @param map a cluster map that contains the transfer
-    /// @param limit the rate limit for [#send(int)]. Changes that clients make meanwhile are sent as fast as
-    ///     possible, because the transfer might never catch up otherwise
+    /// @param rateLimit the rate limit for [#sendSlot(int)]. Changes that clients make meanwhile are sent as fast
+    ///     as possible, because the transfer might never catch up otherwise
     /// @param isCancelled whether the transfer must end. This also ends a wait for a target that does not answer
     SlotSender(
             Keyspace keyspace,
@@ -76,16 +76,16 @@ final class SlotSender implements AutoCloseable {
             ManagedChannel target,
             ClusterMap map,
             SlotTransfer transfer,
-            RateLimit limit,
+            RateLimit rateLimit,
             BooleanSupplier isCancelled)
             throws IOException {
         changes = new SlotChanges(journal, table, SlotRanges.of(transfer.getSlotsList()));
         this.keyspace = keyspace;
         this.journal = journal;
         this.longCommands = longCommands;
-        this.limit = limit;
+        this.rateLimit = rateLimit;
         this.isCancelled = isCancelled;
-        requests = SlotReceiverGrpc.newStub(target).receive(call);
+        requests = SlotReceiverGrpc.newStub(target).receive(receiverCall);
         requests.onNext(
                 SlotData.newBuilder().setMap(map).setBegan(transfer.getBegan()).build());
         access = keyspace.openAccess();
@@ -94,27 +94,27 @@ final class SlotSender implements AutoCloseable {
     /// Copies the keys of a slot, and sends the changes of those that are copied already.
     ///
     /// @throws IOException if the migration was cancelled, or must begin again
-    void send(int slot) throws IOException, InterruptedException {
+    void sendSlot(int slot) throws IOException, InterruptedException {
         long position = 0;
         do {
-            var selection = new KeySelection(position, pieces);
+            var selection = new KeySelection(position, migrationBuffer);
             var slowCommand = lockSlot(slot);
             try {
                 do {
                     position = access.keys().exportSlotBatch(slot, position, selection);
                 } while (position != 0 && !selection.isFull());
-                changes.copied(slot, position, selection.omitted());
+                changes.onSlotKeysCopied(slot, position, selection.omittedKeys());
             } finally {
-                release(slot, slowCommand);
+                unlockSlot(slot, slowCommand);
             }
-            sendBufferedIfFull(limit);
-            sendEach(selection.postponed(), limit);
-            for (var name : selection.large()) {
+            sendBufferedIfFull(rateLimit);
+            sendKeys(selection.postponedKeys(), rateLimit);
+            for (var name : selection.largeKeys()) {
                 sendInParts(slot, name);
             }
-            sendJournal();
+            sendJournalChanges();
             if (changes.hasManyStaleKeys()) {
-                sendEach(changes.staleKeys(), unlimited);
+                sendKeys(changes.staleKeys(), noRateLimit);
             }
         } while (position != 0);
     }
@@ -124,22 +124,22 @@ final class SlotSender implements AutoCloseable {
     /// @return whether there were so many that sending them took a while
     /// @throws IOException if the migration was cancelled, or must begin again
     boolean sendChanges() throws IOException, InterruptedException {
-        long before = pieces.addedBytes();
-        sendJournal();
+        long before = migrationBuffer.addedBytes();
+        sendJournalChanges();
         var stale = changes.staleKeys();
-        sendEach(stale, unlimited);
-        return pieces.addedBytes() - before > FEW_BYTES_MAX || !stale.isEmpty();
+        sendKeys(stale, noRateLimit);
+        return migrationBuffer.addedBytes() - before > CAUGHT_UP_BYTES_MAX || !stale.isEmpty();
     }
 
-    private void sendJournal() throws IOException, InterruptedException {
+    private void sendJournalChanges() throws IOException, InterruptedException {
         long end = journal.end();
-        while (changes.read(end, pieces)) {
-            sendBufferedIfFull(unlimited);
+        while (changes.readChanges(end, migrationBuffer)) {
+            sendBufferedIfFull(noRateLimit);
         }
     }
 
     /// Copies keys, which replaces earlier copies.
-    private void sendEach(List<byte[]> names, RateLimit withLimit) throws IOException, InterruptedException {
+    private void sendKeys(List<byte[]> names, RateLimit withLimit) throws IOException, InterruptedException {
         var bySlot = names.stream().collect(Collectors.groupingBy(HashSlot::of, TreeMap::new, Collectors.toList()));
         for (var ofSlot : bySlot.entrySet()) {
             int slot = ofSlot.getKey();
@@ -148,9 +148,9 @@ final class SlotSender implements AutoCloseable {
                 var slowCommand = lockSlot(slot);
                 try {
                     keys = keys == null ? largestFirst(ofSlot.getValue()) : keys;
-                    copySome(keys);
+                    bufferNextKeys(keys);
                 } finally {
-                    release(slot, slowCommand);
+                    unlockSlot(slot, slowCommand);
                 }
                 sendBufferedIfFull(withLimit);
             } while (!keys.isEmpty());
@@ -169,38 +169,39 @@ final class SlotSender implements AutoCloseable {
 
     /// Copies keys of a locked slot at the same moment, so that a command on several of them does not make them
     /// stale again. A value that fills the buffer may take twice its size of other keys with it.
-    private void copySome(Queue<SizedKey> keys) {
+    private void bufferNextKeys(Queue<SizedKey> keys) {
         long bytesLeft = 3 * keys.element().bytes();
         SizedKey next;
         do {
             var key = keys.remove();
-            pieces.unlink(key.name());
-            access.keys().exportKey(keyBytes.of(key.name()), pieces);
-            changes.copied(key.name());
+            migrationBuffer.addUnlink(key.name());
+            access.keys().exportKey(keyBytes.of(key.name()), migrationBuffer);
+            changes.onKeyCopied(key.name());
             bytesLeft -= key.bytes();
             next = keys.peek();
-        } while (next != null && (!pieces.isFull() || (next.bytes() < bytesLeft && pieces.hasRoom(next.bytes()))));
+        } while (next != null
+                && (!migrationBuffer.isFull() || (next.bytes() < bytesLeft && migrationBuffer.hasRoom(next.bytes()))));
     }
 
     /// Copies a large value, and unlocks its slot between the parts. If the copy breaks, the key stays stale.
     private void sendInParts(int slot, byte[] name) throws IOException, InterruptedException {
-        var copy = pieces.partialCopy(keyBytes.of(name), access);
-        pieces.unlink(name);
+        var copy = migrationBuffer.beginPartialCopy(keyBytes.of(name), access);
+        migrationBuffer.addUnlink(name);
         while (!copy.isCompleteOrBroken()) {
-            sendJournal();
+            sendJournalChanges();
             var slowCommand = lockSlot(slot);
             try {
                 // A part contains the effects of all earlier commands, so it must follow them.
                 long end = journal.end();
-                while (changes.read(end, pieces)) {
+                while (changes.readChanges(end, migrationBuffer)) {
                     requireNotCancelled();
                 }
                 copy.writePart();
-                changes.copiedPart(copy);
+                changes.onValuePartCopied(copy);
             } finally {
-                release(slot, slowCommand);
+                unlockSlot(slot, slowCommand);
             }
-            sendBufferedIfFull(copy.isCatchingUp() ? unlimited : limit);
+            sendBufferedIfFull(copy.isCatchingUp() ? noRateLimit : rateLimit);
         }
     }
 
@@ -213,13 +214,13 @@ final class SlotSender implements AutoCloseable {
         return slowCommand;
     }
 
-    private void release(int slot, LongCommands.Running slowCommand) {
+    private void unlockSlot(int slot, LongCommands.Running slowCommand) {
         keyspace.locks().unlock(slot);
         slowCommand.end();
     }
 
     private void sendBufferedIfFull(RateLimit withLimit) throws IOException, InterruptedException {
-        if (pieces.isFull()) {
+        if (migrationBuffer.isFull()) {
             sendBuffered(withLimit);
         }
         requireNotCancelled();
@@ -233,29 +234,29 @@ final class SlotSender implements AutoCloseable {
 
     /// Sends all pieces, as fast as the target accepts them.
     private void sendBuffered(RateLimit withLimit) throws IOException, InterruptedException {
-        for (var piece = pieces.take(); piece != null; piece = pieces.take()) {
+        for (var piece = migrationBuffer.takePiece(); piece != null; piece = migrationBuffer.takePiece()) {
             try {
-                sendBuffered(piece, withLimit);
+                sendPiece(piece, withLimit);
             } finally {
                 piece.release();
             }
         }
     }
 
-    private void sendBuffered(ByteBuf piece, RateLimit withLimit) throws IOException, InterruptedException {
+    private void sendPiece(ByteBuf piece, RateLimit withLimit) throws IOException, InterruptedException {
         int size = piece.readableBytes();
-        for (int at = 0, length; at < size && !call.isOver; at += length) {
+        for (int at = 0, length; at < size && !receiverCall.isOver; at += length) {
             length = Math.min(MESSAGE_BYTES_MAX, size - at);
             // The journal is read only between two values, and keeps the writes of all slots until then.
-            withLimit.await(length, () -> isCancelled.getAsBoolean() || changes.isFarBehind());
-            while (!call.isReady() && !call.isOver) {
+            withLimit.acquire(length, () -> isCancelled.getAsBoolean() || changes.isFarBehind());
+            while (!receiverCall.isReady() && !receiverCall.isOver) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
                 requireNotCancelled();
                 LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_CHECK_MS));
             }
-            if (!call.isOver) {
+            if (!receiverCall.isOver) {
                 requests.onNext(SlotData.newBuilder()
                         .setCommands(UnsafeByteOperations.unsafeWrap(piece.nioBuffer(at, length)))
                         .setUnfinished(at + length < size)
@@ -269,14 +270,14 @@ final class SlotSender implements AutoCloseable {
     /// @throws IOException if the target cannot be reached, stops answering or refuses the keys, or if the
     ///     migration was cancelled
     SlotsReceived confirm() throws IOException, InterruptedException {
-        sendBuffered(unlimited);
-        if (!call.isOver) {
+        sendBuffered(noRateLimit);
+        if (!receiverCall.isOver) {
             requests.onNext(SlotData.newBuilder().setConfirm(true).build());
         }
-        var received = call.next();
+        var received = receiverCall.pollAnswer();
         while (received == null) {
             requireNotCancelled();
-            received = call.next();
+            received = receiverCall.pollAnswer();
         }
         return received;
     }
@@ -284,9 +285,9 @@ final class SlotSender implements AutoCloseable {
     /// Ends the call if it is not over.
     @Override
     public void close() {
-        call.cancel();
+        receiverCall.cancel();
         changes.close();
-        pieces.close();
+        migrationBuffer.close();
         access.close();
     }
 
@@ -294,7 +295,7 @@ final class SlotSender implements AutoCloseable {
         private record Answer(@Nullable SlotsReceived received, String problem) {}
 
         private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
-        private final Thread sender = Thread.currentThread();
+        private final Thread senderThread = Thread.currentThread();
         private volatile @Nullable ClientCallStreamObserver<SlotData> stream;
 
         /// Whether the target has ended the call.
@@ -303,7 +304,7 @@ final class SlotSender implements AutoCloseable {
         @Override
         public void beforeStart(ClientCallStreamObserver<SlotData> beginning) {
             stream = beginning;
-            beginning.setOnReadyHandler(() -> LockSupport.unpark(sender));
+            beginning.setOnReadyHandler(() -> LockSupport.unpark(senderThread));
         }
 
         boolean isReady() {
@@ -312,7 +313,7 @@ final class SlotSender implements AutoCloseable {
 
         /// The next answer; null if it does not arrive within [#CANCEL_CHECK_MS].
         @Nullable
-        SlotsReceived next() throws IOException, InterruptedException {
+        SlotsReceived pollAnswer() throws IOException, InterruptedException {
             var answer = answers.poll(CANCEL_CHECK_MS, TimeUnit.MILLISECONDS);
             if (answer == null) {
                 return null;
@@ -335,25 +336,25 @@ final class SlotSender implements AutoCloseable {
                 return;
             }
             if (received.getRefusal().isEmpty() && !answers.isEmpty()) {
-                end("the target sends confirmations that were not requested");
+                endWithProblem("the target sends confirmations that were not requested");
             } else if (received.getRefusal().isEmpty()) {
                 answers.add(new Answer(received, ""));
             } else {
-                end(received.getRefusal());
+                endWithProblem(received.getRefusal());
             }
         }
 
         @Override
         public void onError(Throwable failure) {
-            end("the target does not answer: " + PeerErrors.describe(failure));
+            endWithProblem("the target does not answer: " + PeerErrors.describe(failure));
         }
 
         @Override
         public void onCompleted() {
-            end("the target has ended the transfer");
+            endWithProblem("the target has ended the transfer");
         }
 
-        private void end(String problem) {
+        private void endWithProblem(String problem) {
             isOver = true;
             answers.add(new Answer(null, problem));
         }

@@ -21,19 +21,19 @@ final class SlotSizes implements AutoCloseable {
         access.begin(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
     }
 
-    long bytes(int slot) {
+    long estimateBytes(int slot) {
         if (keyspace.size(SlotReceiver.DATABASE, slot) == 0) {
             return 0;
         }
         var keys = access.keys();
-        var seen = new long[1];
+        var sampledBytes = new long[1];
         keyspace.locks().lock(slot);
         try {
             int count = keys.visitKeysInSlot(
                     slot,
                     SAMPLED_KEYS,
-                    (key, type) -> seen[0] += Math.max(0, keys.memoryUsageBytes(key, SAMPLED_ELEMENTS)));
-            return count == 0 ? 0 : seen[0] * keys.countInSlot(slot) / count;
+                    (key, type) -> sampledBytes[0] += Math.max(0, keys.memoryUsageBytes(key, SAMPLED_ELEMENTS)));
+            return count == 0 ? 0 : sampledBytes[0] * keys.countInSlot(slot) / count;
         } finally {
             keyspace.locks().unlock(slot);
         }

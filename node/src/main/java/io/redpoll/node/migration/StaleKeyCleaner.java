@@ -16,45 +16,47 @@ import java.util.stream.IntStream;
 ///
 /// They remain after a whole slot has moved away, after the transfer of a slot to this shard was cancelled, and when a
 /// replica that lagged behind becomes master. Nobody can read them, but they take memory, and DBSIZE and SCAN show
-/// them. Before the slot comes back key by key, they must be gone: see [SlotReceiver#deleteCopies(int)].
+/// them. Before the slot comes back key by key, they must be gone: see [SlotReceiver#deleteStaleCopies(int)].
 ///
 /// Safe for any thread.
 public final class StaleKeyCleaner {
     private static final Logger LOG = Logger.getLogger(StaleKeyCleaner.class.getName());
     private static final int DATABASE = 0;
-    private static final int STOPS = ServingState.REPLICA
+    private static final int STOPPING_STATES = ServingState.REPLICA
             | ServingState.LOADING
-            | ServingState.STANDS_STILL
+            | ServingState.ANY_WRITE_PAUSE
             | ServingState.BETWEEN_MASTERS
             | ServingState.DISK_FULL;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final InternalClients internalClients;
-    private final AtomicBoolean running = new AtomicBoolean();
+    private final AtomicBoolean isRunning = new AtomicBoolean();
 
-    public StaleKeyCleaner(ServingState state, Keyspace keyspace, InternalClients internalClients) {
-        this.state = state;
+    public StaleKeyCleaner(ServingState servingState, Keyspace keyspace, InternalClients internalClients) {
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.internalClients = internalClients;
     }
 
     /// Checks whether there are such copies, and deletes them on another thread. Called periodically.
     public void tick() {
-        if (!state.is(STOPS) && slots().findAny().isPresent() && running.compareAndSet(false, true)) {
+        if (!servingState.is(STOPPING_STATES)
+                && slotsWithStaleKeys().findAny().isPresent()
+                && isRunning.compareAndSet(false, true)) {
             Thread.ofPlatform().name("old copies").daemon().start(this::deleteAll);
         }
     }
 
     /// The slots with old copies.
-    private IntStream slots() {
-        var slots = state.slots();
-        return slots.movedAway().filter(slot -> keyspace.size(DATABASE, slot) > 0);
+    private IntStream slotsWithStaleKeys() {
+        var slots = servingState.slotMap();
+        return slots.movedAwaySlots().filter(slot -> keyspace.size(DATABASE, slot) > 0);
     }
 
     private void deleteAll() {
         try {
-            long count = delete(slots().toArray());
+            long count = deleteStaleKeys(slotsWithStaleKeys().toArray());
             if (count > 0) {
                 LOG.log(Level.INFO, "Deleted {0} old copies of keys that have moved to other shards", new Object[] {
                     Long.toString(count)
@@ -65,18 +67,18 @@ public final class StaleKeyCleaner {
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         } finally {
-            running.set(false);
+            isRunning.set(false);
         }
     }
 
     /// Deletes the copies in some slots. Skips a slot that belongs to this shard or is moving here.
     ///
     /// @return how many there were
-    long delete(int... slots) throws TooManyClientsException, InterruptedException {
+    long deleteStaleKeys(int... slots) throws TooManyClientsException, InterruptedException {
         long count = 0;
         try (var client = internalClients.open().onlyForStaleKeys()) {
             for (int slot : slots) {
-                for (int some = deleteSome(client, slot); some > 0; some = deleteSome(client, slot)) {
+                for (int some = deleteBatch(client, slot); some > 0; some = deleteBatch(client, slot)) {
                     count += some;
                 }
             }
@@ -85,8 +87,8 @@ public final class StaleKeyCleaner {
     }
 
     /// Returns the number of deleted keys; 0 if the slot is empty or moving back, or if writes are stopped.
-    private int deleteSome(InternalClient client, int slot) throws InterruptedException {
-        if (state.slots().stateOf(slot) != SlotState.MOVED_AWAY || state.is(STOPS)) {
+    private int deleteBatch(InternalClient client, int slot) throws InterruptedException {
+        if (servingState.slotMap().stateOf(slot) != SlotState.MOVED_AWAY || servingState.is(STOPPING_STATES)) {
             return 0;
         }
         int count = client.writeUnlink(DATABASE, slot);

@@ -198,7 +198,7 @@ public final class DataReloader {
             keyspace.deleteAll();
             loading.run();
         });
-        state.lift(ServingState.LOADING);
+        state.liftRestrictions(ServingState.LOADING);
     }
 
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.

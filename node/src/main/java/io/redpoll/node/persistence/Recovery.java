@@ -75,7 +75,7 @@ public final class Recovery implements AutoCloseable {
         this.journal = journal;
         this.libraries = libraries;
         this.keyspaces = keyspaces;
-        positions = new RdbPositions(journal, () -> state.slots().self() + "/" + shardId.get());
+        positions = new RdbPositions(journal, () -> state.slotMap().ownNodeId() + "/" + shardId.get());
         file = new AppendOnlyFile(config, shardId, disk, journal, clock, fatal);
         loader = new DataLoader(snapshotConfig, disk, state, clock, appliers, libraries, file, positions, missing);
         reloader = new DataReloader(disk, state, keyspace, journal, libraries, file, loader, missing, keyspaces, fatal);
@@ -152,7 +152,7 @@ public final class Recovery implements AutoCloseable {
             return "a write of the master could not be applied here, and only the present file has it";
         }
         boolean waitsWithOutdatedLog =
-                journal.end() == outdatedLogEnd && state.master().isEmpty();
+                journal.end() == outdatedLogEnd && state.masterAddress().isEmpty();
         return waitsWithOutdatedLog || positions.isUnchangedBase()
                 ? "this node waits for an election, and only the present files show the age of its data"
                 : null;

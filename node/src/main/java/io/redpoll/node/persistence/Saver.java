@@ -568,7 +568,7 @@ public final class Saver implements AutoCloseable {
         if (failed && now.stopsWritesOnError() && !now.savePoints().isEmpty()) {
             state.restrict(ServingState.SAVE_FAILED);
         } else {
-            state.lift(ServingState.SAVE_FAILED);
+            state.liftRestrictions(ServingState.SAVE_FAILED);
         }
     }
 

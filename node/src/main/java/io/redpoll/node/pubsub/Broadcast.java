@@ -10,15 +10,15 @@ public interface Broadcast {
     /// For a node without other nodes: sends nothing.
     Broadcast NONE = new Broadcast() {
         @Override
-        public void published(Slice channel, Slice message) {}
+        public void sendToCluster(Slice channel, Slice message) {}
 
         @Override
-        public void publishedInShard(Slice channel, Slice message) {}
+        public void sendToShard(Slice channel, Slice message) {}
     };
 
     /// PUBLISH: to every node of the cluster.
-    void published(Slice channel, Slice message);
+    void sendToCluster(Slice channel, Slice message);
 
     /// SPUBLISH: to every node of this shard.
-    void publishedInShard(Slice channel, Slice message);
+    void sendToShard(Slice channel, Slice message);
 }

@@ -139,7 +139,7 @@ public final class PubSubCommands implements Family {
         call.expectWork(channels.matchingSteps(call.at(1)) + channels.queueWaitSteps(call.argumentBytesFrom(1)));
         reserveHeapForCopies(call);
         int receivers = channels.publish(call.at(1), call.at(2));
-        broadcast.published(call.at(1), call.at(2));
+        broadcast.sendToCluster(call.at(1), call.at(2));
         call.reply().integer(receivers);
     }
 
@@ -165,7 +165,7 @@ public final class PubSubCommands implements Family {
         call.expectWork(channels.queueWaitSteps(call.argumentBytesFrom(1)));
         reserveHeapForCopies(call);
         int receivers = channels.publishInShard(call.at(1), call.at(2));
-        broadcast.publishedInShard(call.at(1), call.at(2));
+        broadcast.sendToShard(call.at(1), call.at(2));
         call.reply().integer(receivers);
     }
 

@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 final class CurrentRole {
     private final MasterState masterState;
     private final MasterLinks links;
-    private final StandaloneRole standalone;
+    private final StandaloneRole standaloneRole;
     private final LocalData data;
 
-    CurrentRole(MasterState masterState, MasterLinks links, StandaloneRole standalone, LocalData data) {
+    CurrentRole(MasterState masterState, MasterLinks links, StandaloneRole standaloneRole, LocalData data) {
         this.masterState = masterState;
         this.links = links;
-        this.standalone = standalone;
+        this.standaloneRole = standaloneRole;
         this.data = data;
     }
 
@@ -29,41 +29,43 @@ final class CurrentRole {
     }
 
     /// Whether clients are told that this node is a master. As in Redis, that is also so while it loads its data.
-    boolean isShownAsMaster() {
-        return standalone.isStartingAsMaster() || masterState.isMaster();
+    boolean isReportedAsMaster() {
+        return standaloneRole.isStartingAsMaster() || masterState.isMaster();
     }
 
     /// The master that a replica names to clients, even without a link. Its host is empty if none is known.
-    Master shownMaster() {
-        var link = links.current();
-        return link != null ? link.master() : Objects.requireNonNullElse(standalone.expectedMaster(), Master.at("", 0));
+    Master reportedMaster() {
+        var link = links.currentLink();
+        return link != null
+                ? link.master()
+                : Objects.requireNonNullElse(standaloneRole.expectedMaster(), Master.atAddress("", 0));
     }
 
     /// The link to the master; null if there is none.
     @Nullable
     MasterLink masterLink() {
-        return links.current();
+        return links.currentLink();
     }
 
     /// Why this node is not linked to its master; empty if it is, or if it has none.
     String linkError() {
-        var link = links.current();
+        var link = links.currentLink();
         return link == null ? "" : link.linkError();
     }
 
     /// Whether this node has all data of the shard: it is the master, or a replica that is connected to the
     /// master.
     boolean hasAllData() {
-        var link = links.current();
-        return masterState.isMaster() || (link != null && link.link() == FeedReceiver.Link.CONNECTED);
+        var link = links.currentLink();
+        return masterState.isMaster() || (link != null && link.linkState() == FeedReceiver.Link.CONNECTED);
     }
 
     /// Whether this node is connected to the master with this id, and has a copy of its data.
     boolean isSyncedWith(String masterId) {
-        var link = links.current();
+        var link = links.currentLink();
         return link != null
                 && link.master().id().equals(masterId)
-                && link.link() == FeedReceiver.Link.CONNECTED
+                && link.linkState() == FeedReceiver.Link.CONNECTED
                 && link.isCaughtUp();
     }
 
@@ -71,7 +73,7 @@ final class CurrentRole {
     /// its result.
     boolean awaitsElection() {
         long epoch = data.journal().epochs().epoch();
-        boolean hasMaster = masterState.isMaster() || links.current() != null;
+        boolean hasMaster = masterState.isMaster() || links.currentLink() != null;
         return !hasMaster
                 && epoch > 0
                 && epoch == masterState.epoch()
@@ -80,11 +82,11 @@ final class CurrentRole {
 
     /// The source of the journal that replicas get from this node; null if this node cannot serve replicas now.
     @Nullable
-    ReplicationChain upstream() {
+    ReplicationChain upstreamChain() {
         if (masterState.isMaster()) {
             return new ReplicationChain(masterState.epoch(), List.of());
         }
-        var link = links.current();
-        return link == null ? null : link.upstream();
+        var link = links.currentLink();
+        return link == null ? null : link.upstreamChain();
     }
 }

@@ -36,11 +36,11 @@ import org.jspecify.annotations.Nullable;
 /// master. Safe for any thread; only one failover runs at a time.
 final class Failover {
     private static final Logger LOG = Logger.getLogger(Failover.class.getName());
-    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long PAUSE_MS_MAX = TimeUnit.DAYS.toMillis(1);
-    private static final long CALL_SECONDS = 5;
-    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(200);
-    private static final String ABORTED = "FAILOVER was aborted: no replica was promoted";
+    private static final long RPC_TIMEOUT_SECONDS = 5;
+    private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final String ABORTED_MESSAGE = "FAILOVER was aborted: no replica was promoted";
 
     /// The state of a failover, with Redis's names for INFO.
     enum State {
@@ -48,10 +48,10 @@ final class Failover {
         WAITING_FOR_SYNC("waiting-for-sync"),
         IN_PROGRESS("failover-in-progress");
 
-        final String word;
+        final String infoName;
 
-        State(String word) {
-            this.word = word;
+        State(String infoName) {
+            this.infoName = infoName;
         }
     }
 
@@ -64,39 +64,39 @@ final class Failover {
 
     private final ShardRole role;
     private final NodeIdentity identity;
-    private final Master self;
+    private final Master ownAddress;
     private final LocalData data;
     private final ConnectedReplicas replicas;
     private final MasterLinks links;
-    private final StrictGate gate;
+    private final StrictGate strictGate;
     private final HandOver handOver;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private volatile State state = State.NO_FAILOVER;
-    private volatile boolean aborted;
+    private volatile boolean isAborted;
 
     @GuardedBy("this")
-    private Context.CancellableContext lastRedirection = Context.ROOT.withCancellation();
+    private Context.CancellableContext redirectRetryContext = Context.ROOT.withCancellation();
 
-    /// @param self the address under which other nodes would follow this node
+    /// @param ownAddress the address under which other nodes would follow this node
     Failover(
             ShardRole role,
             NodeIdentity identity,
-            Master self,
+            Master ownAddress,
             LocalData data,
             ConnectedReplicas replicas,
             MasterLinks links,
-            StrictGate gate,
+            StrictGate strictGate,
             HandOver handOver,
-            PeerChannels peers) {
+            PeerChannels peerChannels) {
         this.role = role;
         this.identity = identity;
-        this.self = self;
+        this.ownAddress = ownAddress;
         this.data = data;
         this.replicas = replicas;
         this.links = links;
-        this.gate = gate;
+        this.strictGate = strictGate;
         this.handOver = handOver;
-        this.peers = peers;
+        this.peerChannels = peerChannels;
     }
 
     State state() {
@@ -110,7 +110,7 @@ final class Failover {
         if (state != State.NO_FAILOVER) {
             return false;
         }
-        aborted = false;
+        isAborted = false;
         state = State.WAITING_FOR_SYNC;
         Thread.ofVirtual().name("failover").start(() -> run(options));
         return true;
@@ -123,7 +123,7 @@ final class Failover {
         if (state == State.NO_FAILOVER) {
             return false;
         }
-        aborted = true;
+        isAborted = true;
         return true;
     }
 
@@ -146,19 +146,19 @@ final class Failover {
 
     /// Pauses writes, and waits for a replica that has all of them; null after the timeout or a cancellation.
     private @Nullable GrpcReplica awaitSuccessor(FailoverOptions options) {
-        long beganNs = data.time().nowNs();
+        long beganNs = data.monotonicClock().nowNs();
         long limitNs = options.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
-        BooleanSupplier isOverdue = () -> data.time().nowNs() - beganNs >= limitNs;
-        if (!handOver.pauseWrites(PAUSE_MS_MAX, () -> aborted || isOverdue.getAsBoolean())) {
+        BooleanSupplier isOverdue = () -> data.monotonicClock().nowNs() - beganNs >= limitNs;
+        if (!handOver.pauseWrites(PAUSE_MS_MAX, () -> isAborted || isOverdue.getAsBoolean())) {
             LOG.log(Level.WARNING, "FAILOVER: cancelled while it waited for a slow command");
             return null;
         }
         long position = data.journal().end();
-        while (!aborted && role.isMaster()) {
-            for (var replica : replicas.nodes()) {
+        while (!isAborted && role.isMaster()) {
+            for (var replica : replicas.grpcReplicas()) {
                 boolean isWanted = options.target() == null
                         || replica.nodeId().equals(options.target().nodeId());
-                if (isWanted && replica.isOnline() && end(replica) >= position) {
+                if (isWanted && replica.isOnline() && replicatedPosition(replica) >= position) {
                     return replica;
                 }
             }
@@ -173,22 +173,22 @@ final class Failover {
                 LOG.log(Level.WARNING, "FAILOVER: cancelled, because no replica has received all writes in time");
                 return null;
             }
-            data.time().parkNs(this, POLL_NS);
+            data.monotonicClock().parkNs(this, POLL_INTERVAL_NS);
         }
-        LOG.log(Level.INFO, ABORTED);
+        LOG.log(Level.INFO, ABORTED_MESSAGE);
         return null;
     }
 
     /// The journal position up to which a replica has the data. In strict mode, only data that would survive a crash of
     /// the replica counts.
-    private long end(GrpcReplica replica) {
-        return gate.config().requiresDiskDurability() ? replica.durable() : replica.received();
+    private long replicatedPosition(GrpcReplica replica) {
+        return strictGate.config().requiresDiskDurability() ? replica.durablePosition() : replica.receivedPosition();
     }
 
     private void promote(GrpcReplica successor) throws IOException {
         var shard = identity.shardId();
         long epoch = role.nextEpoch();
-        var others = replicas.nodes();
+        var others = replicas.grpcReplicas();
         var channel = channelTo(successor);
         try {
             if (!isReachable(channel)) {
@@ -198,10 +198,10 @@ final class Failover {
             var request = TakeOverRequest.newBuilder()
                     .setMasterId(identity.nodeId())
                     .setEpoch(epoch)
-                    .setCoordinator(role.ownCoordinator())
-                    .setOffset(successor.received())
+                    .setCoordinator(role.newOwnCoordinatorName())
+                    .setOffset(successor.receivedPosition())
                     .build();
-            if (!takeOver(channel, request)) {
+            if (!requestTakeOver(channel, request)) {
                 becomeMasterAgain(successor, shard, epoch + 1);
                 return;
             }
@@ -209,13 +209,13 @@ final class Failover {
             channel.shutdownNow();
         }
         // Only by its address, so that a node stays its replica if it hands over in turn without redirecting that node.
-        var master = Master.at(successor.host(), successor.port()).withoutReplacing();
+        var master = Master.atAddress(successor.host(), successor.port()).withoutDataReplacement();
         synchronized (role) {
             role.follow(master);
         }
         for (var other : others) {
             if (!other.nodeId().equals(successor.nodeId())) {
-                redirectIfUp(other, master, shard, epoch);
+                redirectOrWarn(other, master, shard, epoch);
             }
         }
     }
@@ -224,13 +224,13 @@ final class Failover {
     /// changed yet.
     private boolean isReachable(ManagedChannel channel) {
         var reply = ShardGrpc.newFutureStub(channel)
-                .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
-        while (!reply.isDone() && !aborted) {
-            data.time().parkNs(this, POLL_NS);
+        while (!reply.isDone() && !isAborted) {
+            data.monotonicClock().parkNs(this, POLL_INTERVAL_NS);
         }
-        if (aborted) {
-            LOG.log(Level.INFO, ABORTED);
+        if (isAborted) {
+            LOG.log(Level.INFO, ABORTED_MESSAGE);
             return false;
         }
         try {
@@ -249,9 +249,9 @@ final class Failover {
     /// even if there is no reply. Writes stay paused until then.
     ///
     /// @return whether the replica is the master
-    private boolean takeOver(ManagedChannel channel, TakeOverRequest request) {
+    private boolean requestTakeOver(ManagedChannel channel, TakeOverRequest request) {
         var lastReason = "";
-        while (!aborted) {
+        while (!isAborted) {
             try {
                 var reply = stub(channel).takeOver(request);
                 if (!reply.getPromoted()) {
@@ -276,7 +276,7 @@ final class Failover {
                                     + " or for FAILOVER ABORT: {0}",
                             reason);
                 }
-                data.time().parkNs(this, RETRY_NS);
+                data.monotonicClock().parkNs(this, RETRY_DELAY_NS);
             }
         }
         return false;
@@ -287,14 +287,16 @@ final class Failover {
     /// it answers.
     private void becomeMasterAgain(GrpcReplica replica, String shard, long epoch) throws IOException {
         beginNewerEpoch(epoch);
-        var host = self.host().isEmpty()
-                ? NodeAnnouncement.addressTowards(new HostAndPort(replica.host(), replica.port()))
-                : self.host();
-        var address = Master.at(host, self.port()).withoutReplacing();
-        var redirection = replaceRedirection();
+        var host = ownAddress.host().isEmpty()
+                ? NodeAnnouncement.localAddressTowards(new HostAndPort(replica.host(), replica.port()))
+                : ownAddress.host();
+        var address = Master.atAddress(host, ownAddress.port()).withoutDataReplacement();
+        var redirection = renewRedirectContext();
         Thread.ofVirtual().name("follow again").start(redirection.wrap(() -> {
-            while (!redirection.isCancelled() && role.isMaster(epoch) && !redirect(replica, address, shard, epoch)) {
-                data.time().parkNs(this, RETRY_NS);
+            while (!redirection.isCancelled()
+                    && role.isMasterInEpoch(epoch)
+                    && !tryRedirectReplica(replica, address, shard, epoch)) {
+                data.monotonicClock().parkNs(this, RETRY_DELAY_NS);
             }
         }));
     }
@@ -306,22 +308,22 @@ final class Failover {
     /// reconnected and reported the epoch that it promised, which makes this node step down.
     private void beginNewerEpoch(long epoch) throws IOException {
         synchronized (role) {
-            if (role.isMaster() || (links.current() == null && identity.promisedEpoch() < epoch)) {
+            if (role.isMaster() || (links.currentLink() == null && identity.promisedEpoch() < epoch)) {
                 replicas.endAll("a failover was not completed");
-                role.becomeMaster(epoch, role.ownCoordinator());
+                role.becomeMaster(epoch, role.newOwnCoordinatorName());
             }
         }
     }
 
     /// Cancels the retries after the former failover, so that their threads cannot pile up.
-    private synchronized Context replaceRedirection() {
-        lastRedirection.cancel(null);
-        lastRedirection = Context.ROOT.withCancellation();
-        return lastRedirection;
+    private synchronized Context renewRedirectContext() {
+        redirectRetryContext.cancel(null);
+        redirectRetryContext = Context.ROOT.withCancellation();
+        return redirectRetryContext;
     }
 
-    private void redirectIfUp(GrpcReplica replica, Master master, String shard, long epoch) {
-        if (!redirect(replica, master, shard, epoch)) {
+    private void redirectOrWarn(GrpcReplica replica, Master master, String shard, long epoch) {
+        if (!tryRedirectReplica(replica, master, shard, epoch)) {
             LOG.log(
                     Level.WARNING,
                     "FAILOVER: the replica {0}:{1} does not answer, so it does not know the new master. When it is back, send"
@@ -333,7 +335,7 @@ final class Failover {
     /// Tells a replica whom to follow.
     ///
     /// @return whether it has answered
-    private boolean redirect(GrpcReplica replica, Master master, String shard, long epoch) {
+    private boolean tryRedirectReplica(GrpcReplica replica, Master master, String shard, long epoch) {
         var channel = channelTo(replica);
         try {
             var reply = stub(channel)
@@ -364,10 +366,10 @@ final class Failover {
     }
 
     private ManagedChannel channelTo(GrpcReplica node) {
-        return peers.builderFor(node.host(), node.port()).build();
+        return peerChannels.builderFor(node.host(), node.port()).build();
     }
 
     private static ShardGrpc.ShardBlockingStub stub(ManagedChannel channel) {
-        return ShardGrpc.newBlockingStub(channel).withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
+        return ShardGrpc.newBlockingStub(channel).withDeadlineAfter(RPC_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 }

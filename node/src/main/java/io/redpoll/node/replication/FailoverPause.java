@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
 /// at the new node, instead of being redirected back and forth.
 ///
 /// Both pauses have a time limit. The first lasts at most the time requested for the hand-over. The second ends
-/// [#MS_MAX] after the first promise, even if there are several elections; after that, clients get the error that the
-/// cluster is down. Safe for any thread.
+/// [#ELECTION_WAIT_MS_MAX] after the first promise, even if there are several elections; after that, clients get the
+/// error that the cluster is down. Safe for any thread.
 final class FailoverPause {
-    static final long MS_MAX = 2_000;
+    static final long ELECTION_WAIT_MS_MAX = 2_000;
 
     private final ServingState state;
     private final Pauses pauses;
     private final ScheduledExecutorService timer;
 
-    private long writePause;
+    private long writePauseNumber;
     private @Nullable Future<?> pauseTimeout;
-    private long electionWait;
-    private boolean isOver = true;
+    private long electionWaitNumber;
+    private boolean isMasterKnown = true;
 
     FailoverPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
         this.state = state;
@@ -41,58 +41,64 @@ final class FailoverPause {
     /// @param alsoReads whether commands that only read wait as well
     /// @return the number of the pause
     synchronized long pauseWrites(long milliseconds, boolean alsoReads) {
-        pauses.begin(alsoReads ? ServingState.PAUSED | ServingState.BETWEEN_MASTERS : ServingState.PAUSED);
-        long number = ++writePause;
+        pauses.begin(
+                alsoReads
+                        ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS
+                        : ServingState.PAUSED_FOR_HAND_OVER);
+        long number = ++writePauseNumber;
         if (pauseTimeout != null) {
             pauseTimeout.cancel(false);
         }
-        pauseTimeout = timer.schedule(() -> endPause(number), milliseconds, TimeUnit.MILLISECONDS);
+        pauseTimeout = timer.schedule(() -> endWritePause(number), milliseconds, TimeUnit.MILLISECONDS);
         return number;
     }
 
     /// Ends the pause that [#pauseWrites(long, boolean)] began, so that writes continue.
-    synchronized void endPause() {
-        endPause(writePause);
+    synchronized void endWritePause() {
+        endWritePause(writePauseNumber);
     }
 
     /// Ends the pause with this number, unless another one has replaced it.
-    synchronized void endPause(long number) {
-        if (number == writePause) {
-            pauses.end(isOver ? ServingState.PAUSED | ServingState.BETWEEN_MASTERS : ServingState.PAUSED);
+    synchronized void endWritePause(long number) {
+        if (number == writePauseNumber) {
+            pauses.end(
+                    isMasterKnown
+                            ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS
+                            : ServingState.PAUSED_FOR_HAND_OVER);
         }
     }
 
     /// Called when it becomes unknown which node is the master, before anything else changes.
     synchronized void begin() {
-        if (isOver) {
-            isOver = false;
+        if (isMasterKnown) {
+            isMasterKnown = false;
             pauses.begin(ServingState.BETWEEN_MASTERS);
-            long number = ++electionWait;
-            timer.schedule(() -> timeOut(number), MS_MAX, TimeUnit.MILLISECONDS);
+            long number = ++electionWaitNumber;
+            timer.schedule(() -> timeOutElectionWait(number), ELECTION_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 
     /// Called when this node is not the master any more: commands that were paused now wait for the next master.
-    synchronized void steppedDown() {
-        writePause++;
+    synchronized void onSteppedDown() {
+        writePauseNumber++;
         if (state.is(ServingState.BETWEEN_MASTERS)) {
-            state.lift(ServingState.PAUSED);
+            state.liftRestrictions(ServingState.PAUSED_FOR_HAND_OVER);
         } else {
-            pauses.end(ServingState.PAUSED);
+            pauses.end(ServingState.PAUSED_FOR_HAND_OVER);
         }
     }
 
-    private synchronized void timeOut(long number) {
-        if (number == electionWait) {
+    private synchronized void timeOutElectionWait(long number) {
+        if (number == electionWaitNumber) {
             pauses.end(ServingState.BETWEEN_MASTERS);
         }
     }
 
     /// Called when it is known which node is the master.
-    synchronized void end() {
-        isOver = true;
-        electionWait++;
-        writePause++;
-        pauses.end(ServingState.PAUSED | ServingState.BETWEEN_MASTERS);
+    synchronized void onMasterKnown() {
+        isMasterKnown = true;
+        electionWaitNumber++;
+        writePauseNumber++;
+        pauses.end(ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS);
     }
 }

@@ -13,50 +13,50 @@ public final class FullDiskFailover {
 
     /// A rewrite that has filled the disk frees it again in this time, and a replica reports that its disk is full,
     /// too.
-    private static final long DELAY_NS = TimeUnit.SECONDS.toNanos(3);
+    private static final long GRACE_PERIOD_NS = TimeUnit.SECONDS.toNanos(3);
 
     private final ShardMember member;
-    private final @Nullable ControlLink control;
+    private final @Nullable ControlLink controlLink;
     private final WatchingSentinels sentinels;
 
     /// Since when a failover has been useful, or since when the last request is over.
     private long waitingSinceNs;
 
-    private volatile boolean isAsking;
+    private volatile boolean isRequestInFlight;
     private volatile String lastRefusal = "";
 
-    /// @param control null without a cluster
-    public FullDiskFailover(ShardMember member, @Nullable ControlLink control, WatchingSentinels sentinels) {
+    /// @param controlLink null without a cluster
+    public FullDiskFailover(ShardMember member, @Nullable ControlLink controlLink, WatchingSentinels sentinels) {
         this.member = member;
-        this.control = control;
+        this.controlLink = controlLink;
         this.sentinels = sentinels;
-        waitingSinceNs = member.data().time().nowNs();
+        waitingSinceNs = member.data().monotonicClock().nowNs();
     }
 
     /// Called periodically, always by the same thread.
     public void tick() {
-        long nowNs = member.data().time().nowNs();
-        if (isAsking || !isUseful()) {
+        long nowNs = member.data().monotonicClock().nowNs();
+        if (isRequestInFlight || !wouldFailoverHelp()) {
             waitingSinceNs = nowNs;
-        } else if (nowNs - waitingSinceNs > DELAY_NS) {
+        } else if (nowNs - waitingSinceNs > GRACE_PERIOD_NS) {
             waitingSinceNs = nowNs;
-            isAsking = true;
-            Thread.ofVirtual().name("full disk failover").start(this::ask);
+            isRequestInFlight = true;
+            Thread.ofVirtual().name("full disk failover").start(this::requestFailover);
         }
     }
 
-    private boolean isUseful() {
+    private boolean wouldFailoverHelp() {
         if (!member.data().state().is(ServingState.DISK_FULL) || !member.isMaster()) {
             return false;
         }
         var strict = member.strictConfig();
         int needed = strict.requiresDiskDurability() ? 1 + strict.requiredReplicas() : 1;
-        return member.replicas().nodesWithRoom() >= needed && (control != null || !sentinels.isEmpty());
+        return member.replicas().countNodesWithFreeDisk() >= needed && (controlLink != null || !sentinels.isEmpty());
     }
 
-    private void ask() {
+    private void requestFailover() {
         try {
-            var reply = ShutdownFailover.ask(member, control, sentinels);
+            var reply = ShutdownFailover.requestHandOver(member, controlLink, sentinels);
             if (reply.getDone()) {
                 LOG.log(Level.WARNING, "The disk is full, so {0} has taken over as master", reply.getMaster());
             } else if (!lastRefusal.equals(reply.getReason())) {
@@ -66,7 +66,7 @@ public final class FullDiskFailover {
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         } finally {
-            isAsking = false;
+            isRequestInFlight = false;
         }
     }
 }

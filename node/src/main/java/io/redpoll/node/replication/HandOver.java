@@ -14,35 +14,35 @@ final class HandOver {
 
     private final LocalData data;
     private final ConnectedReplicas replicas;
-    private final StrictGate gate;
+    private final StrictGate strictGate;
     private final FailoverPause failoverPause;
 
-    HandOver(LocalData data, ConnectedReplicas replicas, StrictGate gate, FailoverPause failoverPause) {
+    HandOver(LocalData data, ConnectedReplicas replicas, StrictGate strictGate, FailoverPause failoverPause) {
         this.data = data;
         this.replicas = replicas;
-        this.gate = gate;
+        this.strictGate = strictGate;
         this.failoverPause = failoverPause;
     }
 
     /// Pauses writes. In strict mode, it also pauses reads, and waits until replicas have confirmed all
     /// held replies. Otherwise clients whose replies are still held when this node steps down would get no reply.
     ///
-    /// @param milliseconds the pause ends earlier if this node steps down, or by [#resumeWrites()]
+    /// @param durationMs the pause ends earlier if this node steps down, or by [#resumeWrites()]
     /// @return false if the wait for a slow command was cancelled
-    boolean pauseWrites(long milliseconds, BooleanSupplier isCancelled) {
-        boolean isStrict = gate.config().isStrict();
-        failoverPause.pauseWrites(milliseconds, isStrict);
-        if (!data.awaitWrites(isCancelled)) {
+    boolean pauseWrites(long durationMs, BooleanSupplier isCancelled) {
+        boolean isStrict = strictGate.config().isStrict();
+        failoverPause.pauseWrites(durationMs, isStrict);
+        if (!data.awaitRunningWrites(isCancelled)) {
             return false;
         }
-        replicas.quorum().askForAcknowledgements(data.time().nowNs());
+        replicas.quorum().askForAcknowledgements(data.monotonicClock().nowNs());
         if (isStrict) {
-            gate.awaitReplies(CONFIRMATION_NS_MAX);
+            strictGate.awaitHeldReplies(CONFIRMATION_NS_MAX);
         }
         return true;
     }
 
     void resumeWrites() {
-        failoverPause.endPause();
+        failoverPause.endWritePause();
     }
 }

@@ -19,51 +19,56 @@ import org.jspecify.annotations.Nullable;
 /// ```
 ///
 /// @param masterEpoch the last epoch in which this node was the master; 0 for none
-/// @param following the master that this node followed; null if this node was the master
-/// @param configured the value of `replicaof` that the next start gets, unless an operator wants another role
-/// @param rewritten a second such value, which CONFIG REWRITE has written to a file that may be overridden or restored
+/// @param followedMaster the master that this node followed; null if this node was the master
+/// @param configuredReplicaOf the value of `replicaof` that the next start gets, unless an operator wants another role
+/// @param rewrittenReplicaOf a second such value, which CONFIG REWRITE has written to a file that may be overridden or
+///     restored
 /// @param hasSentinels whether sentinels have watched this node
 record LastRole(
-        long masterEpoch, @Nullable Master following, String configured, String rewritten, boolean hasSentinels) {
-    static final String FILE = "last-role";
+        long masterEpoch,
+        @Nullable Master followedMaster,
+        String configuredReplicaOf,
+        String rewrittenReplicaOf,
+        boolean hasSentinels) {
+    static final String FILE_NAME = "last-role";
 
-    private static final String HEAD = "redpoll-last-role 1";
-    private static final String SENTINELS = "sentinels true";
-    private static final String REWRITTEN = "rewritten";
+    private static final String HEADER_LINE = "redpoll-last-role 1";
+    private static final String HAS_SENTINELS_LINE = "sentinels true";
+    private static final String REWRITTEN_PREFIX = "rewritten";
 
     /// Null if the node never had a role. A file that cannot be parsed is ignored: the configuration decides then.
     static @Nullable LastRole read(Path directory, Disk disk) throws IOException {
-        var path = directory.resolve(FILE);
+        var path = directory.resolve(FILE_NAME);
         if (!disk.exists(path)) {
             return null;
         }
         var text = disk.readText(path);
         try {
             var lines = text.split("\n", -1);
-            if (!lines[0].equals(HEAD)) {
+            if (!lines[0].equals(HEADER_LINE)) {
                 return null;
             }
-            var configured = after("configured", lines[3]);
+            var configured = stripPrefix("configured", lines[3]);
             var last = lines[lines.length - 2];
             return new LastRole(
-                    Long.parseLong(after("led", lines[1])),
-                    master(after("following", lines[2])),
+                    Long.parseLong(stripPrefix("led", lines[1])),
+                    parseMaster(stripPrefix("following", lines[2])),
                     configured,
-                    last.startsWith(REWRITTEN) ? after(REWRITTEN, last) : configured,
-                    lines[4].equals(SENTINELS)); // earlier versions did not write this line
+                    last.startsWith(REWRITTEN_PREFIX) ? stripPrefix(REWRITTEN_PREFIX, last) : configured,
+                    lines[4].equals(HAS_SENTINELS_LINE)); // earlier versions did not write this line
         } catch (IllegalArgumentException | ArrayIndexOutOfBoundsException damaged) {
             return null;
         }
     }
 
-    private static String after(String name, String line) {
+    private static String stripPrefix(String name, String line) {
         if (!line.startsWith(name)) {
             throw new IllegalArgumentException(line);
         }
         return line.substring(name.length()).strip();
     }
 
-    private static @Nullable Master master(String text) {
+    private static @Nullable Master parseMaster(String text) {
         if (text.isEmpty()) {
             return null;
         }
@@ -73,17 +78,19 @@ record LastRole(
     }
 
     void save(Path directory, Disk disk) throws IOException {
-        disk.replaceAtomically(directory.resolve(FILE), text());
+        disk.replaceAtomically(directory.resolve(FILE_NAME), toFileText());
     }
 
-    private String text() {
-        var master = following;
-        return HEAD + "\nled " + masterEpoch + "\nfollowing"
+    private String toFileText() {
+        var master = followedMaster;
+        return HEADER_LINE + "\nled " + masterEpoch + "\nfollowing"
                 + (master == null
                         ? ""
                         : " " + master.host() + " " + master.port() + " " + (master.usesPsync() ? "psync" : "grpc")
-                                + " " + master.mayReplace())
-                + "\nconfigured " + configured + "\n" + (hasSentinels ? SENTINELS + "\n" : "")
-                + (rewritten.equals(configured) ? "" : REWRITTEN + " " + rewritten + "\n");
+                                + " " + master.mayReplaceData())
+                + "\nconfigured " + configuredReplicaOf + "\n" + (hasSentinels ? HAS_SENTINELS_LINE + "\n" : "")
+                + (rewrittenReplicaOf.equals(configuredReplicaOf)
+                        ? ""
+                        : REWRITTEN_PREFIX + " " + rewrittenReplicaOf + "\n");
     }
 }

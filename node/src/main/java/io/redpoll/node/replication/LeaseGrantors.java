@@ -16,9 +16,9 @@ final class LeaseGrantors implements WriteLease.Grantors {
     }
 
     @Override
-    public Map<String, Long> confirmations() {
+    public Map<String, Long> confirmedAtNsByReplica() {
         var confirmations = new HashMap<String, Long>();
-        for (var replica : replicas.nodes()) {
+        for (var replica : replicas.grpcReplicas()) {
             if (replica.isOnline()) {
                 confirmations.put(replica.nodeId(), replica.progress().confirmedAtNs());
             }
@@ -27,12 +27,12 @@ final class LeaseGrantors implements WriteLease.Grantors {
     }
 
     @Override
-    public void askReplicas(long nowNs) {
+    public void askReplicasToRenew(long nowNs) {
         replicas.quorum().confirm(nowNs);
     }
 
     @Override
-    public void askSentinels(long nowNs) {
+    public void askSentinelsToRenew(long nowNs) {
         sentinels.askForLease(nowNs);
     }
 }

@@ -15,52 +15,54 @@ import org.jspecify.annotations.Nullable;
 /// Safe for any thread.
 final class LostWritesCheck {
     /// A running replica connects within this time.
-    private static final long WAIT_MS = 2_500;
+    private static final long REPLICA_WAIT_MS = 2_500;
 
     private final LocalData data;
     private final NodeIdentity identity;
-    private final FailoverPause pause;
+    private final FailoverPause failoverPause;
 
     /// The end of the journal after the restart; null if there is nothing to check.
-    private volatile @Nullable Position start;
+    private volatile @Nullable Position positionAtRestart;
 
     private volatile long pauseNumber;
-    private volatile boolean wasEmpty;
-    private volatile String newerReplica = "";
+    private volatile boolean wasEmptyAtRestart;
+    private volatile String newerReplicaId = "";
 
-    LostWritesCheck(LocalData data, NodeIdentity identity, FailoverPause pause) {
+    LostWritesCheck(LocalData data, NodeIdentity identity, FailoverPause failoverPause) {
         this.data = data;
         this.identity = identity;
-        this.pause = pause;
+        this.failoverPause = failoverPause;
     }
 
     /// Called when the master has begun its epoch, before clients can write.
     void begin() {
-        pauseNumber = pause.pauseWrites(WAIT_MS, false);
-        wasEmpty = data.keys() == 0;
-        start = data.position();
+        pauseNumber = failoverPause.pauseWrites(REPLICA_WAIT_MS, false);
+        wasEmptyAtRestart = data.keyCount() == 0;
+        positionAtRestart = data.position();
     }
 
     /// Whether the master has taken no write since its restart.
-    boolean isOpen() {
-        return data.position().equals(start);
+    boolean isUnchangedSinceRestart() {
+        return data.position().equals(positionAtRestart);
     }
 
     /// Whether the master has restarted without keys, and has taken no write since. It must not replace a successor.
     boolean isStillEmpty() {
-        return wasEmpty && isOpen();
+        return wasEmptyAtRestart && isUnchangedSinceRestart();
     }
 
     /// The id of the replica that may have newer writes; empty if there is none, or if the journal has changed since.
-    String newerReplica() {
-        return newerReplica.isEmpty() || !isOpen() ? "" : newerReplica;
+    String newerReplicaId() {
+        return newerReplicaId.isEmpty() || !isUnchangedSinceRestart() ? "" : newerReplicaId;
     }
 
     /// Compares the journal of a replica with the master's. If it has just the loaded writes, the pause ends.
     ///
     /// @return whether the replica may have writes that the master lacks
-    boolean findsLostWrites(Hello replica) {
-        if (!isOpen() || !replica.getShardId().equals(identity.shardId()) || !Ids.isValid(replica.getNodeId())) {
+    boolean detectLostWrites(Hello replica) {
+        if (!isUnchangedSinceRestart()
+                || !replica.getShardId().equals(identity.shardId())
+                || !Ids.isValid(replica.getNodeId())) {
             return false;
         }
         var journal = data.journal();
@@ -68,9 +70,9 @@ final class LostWritesCheck {
         // Only an election can compare files without a history.
         boolean mayBeNewer = replica.getHistoryCount() == 0 ? replica.getHasKeys() : common < replica.getOffset();
         if (mayBeNewer) {
-            newerReplica = replica.getNodeId();
+            newerReplicaId = replica.getNodeId();
         } else if (common == journal.epochs().starts().getLast().offset()) {
-            pause.endPause(pauseNumber);
+            failoverPause.endWritePause(pauseNumber);
         }
         return mayBeNewer;
     }

@@ -29,44 +29,44 @@ final class MasterLinks implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(MasterLinks.class.getName());
 
     /// The minimum timeout for a silent master. An idle master sends a heartbeat once a second.
-    private static final long SILENCE_MS_MIN = 2_500;
+    private static final long IDLE_TIMEOUT_MS_MIN = 2_500;
 
-    private static final long SILENCE_MS_MAX = 5_000;
+    private static final long IDLE_TIMEOUT_MS_MAX = 5_000;
 
     private final LocalData data;
     private final NodeIdentity identity;
-    private final Master self;
-    private final PeerChannels peers;
+    private final Master ownAddress;
+    private final PeerChannels peerChannels;
     private final Supplier<ReplicationConfig> config;
     private final RedisMasters redisMasters;
     private final Lease lease;
-    private final DataLossPolicy dataLoss;
+    private final DataLossPolicy dataLossPolicy;
     private final EventLoopGroup replicaLoop = EventLoops.createGroup(
             1, Thread.ofPlatform().name("master-link").daemon().factory());
 
     private volatile Consumer<Publication> onPublication = publication -> {};
-    private volatile @Nullable MasterLink current;
-    private volatile boolean caughtUp;
+    private volatile @Nullable MasterLink currentLink;
+    private volatile boolean wasCaughtUp;
     private volatile long stoppedAtNs;
 
     MasterLinks(
             LocalData data,
             NodeIdentity identity,
-            Master self,
-            PeerChannels peers,
+            Master ownAddress,
+            PeerChannels peerChannels,
             Supplier<ReplicationConfig> config,
             RedisMasters redisMasters,
             Lease lease,
-            DataLossPolicy dataLoss) {
+            DataLossPolicy dataLossPolicy) {
         this.data = data;
         this.identity = identity;
-        this.self = self;
-        this.peers = peers;
+        this.ownAddress = ownAddress;
+        this.peerChannels = peerChannels;
         this.config = config;
         this.redisMasters = redisMasters;
         this.lease = lease;
-        this.dataLoss = dataLoss;
-        this.stoppedAtNs = data.time().nowNs();
+        this.dataLossPolicy = dataLossPolicy;
+        this.stoppedAtNs = data.monotonicClock().nowNs();
     }
 
     /// Sets the listener for messages that are published on the master.
@@ -76,40 +76,40 @@ final class MasterLinks implements AutoCloseable {
 
     /// Null while this node follows nobody.
     @Nullable
-    MasterLink current() {
-        return current;
+    MasterLink currentLink() {
+        return currentLink;
     }
 
     /// Creates a link, but does not start it. There must be no current link.
     MasterLink open(Master master) {
         MasterLink opened;
         data.recovery().missingWrites().beforeFollowing();
-        if (master.mayReplace()) {
-            caughtUp = false; // the data here may have nothing to do with this master
+        if (master.mayReplaceData()) {
+            wasCaughtUp = false; // the data here may have nothing to do with this master
         }
         if (master.usesPsync()) {
-            opened = redisMasters.link(master, caughtUp, dataLoss);
+            opened = redisMasters.createLink(master, wasCaughtUp, dataLossPolicy);
         } else {
             LOG.log(Level.INFO, "Connecting to MASTER {0}", master);
             opened = openGrpc(master);
         }
-        current = opened;
+        currentLink = opened;
         return opened;
     }
 
     private GrpcLink openGrpc(Master master) {
         long timeoutMs = TimeUnit.SECONDS.toMillis(config.get().timeoutSeconds());
         var settings = new FeedReceiver.Settings(
-                self.host(),
-                self.port(),
+                ownAddress.host(),
+                ownAddress.port(),
                 config.get().priority() == 0,
-                Math.clamp(timeoutMs, SILENCE_MS_MIN, SILENCE_MS_MAX),
+                Math.clamp(timeoutMs, IDLE_TIMEOUT_MS_MIN, IDLE_TIMEOUT_MS_MAX),
                 timeoutMs);
-        var replicaData = new ReplicaData(data, dataLoss, publication -> onPublication.accept(publication));
+        var replicaData = new ReplicaData(data, dataLossPolicy, publication -> onPublication.accept(publication));
         return new GrpcLink(
                 data,
                 replicaData,
-                peers,
+                peerChannels,
                 replicaLoop.next(),
                 redisMasters::switchToPsync,
                 transport -> new FeedReceiver(
@@ -120,42 +120,42 @@ final class MasterLinks implements AutoCloseable {
                         data.state().isClusterEnabled(),
                         lease,
                         settings,
-                        data.time(),
+                        data.monotonicClock(),
                         master,
-                        caughtUp));
+                        wasCaughtUp));
     }
 
     /// Ends the link, if there is one. Returns when nothing more is applied.
     void stop() {
-        var link = current;
+        var link = currentLink;
         if (link != null) {
             link.stop();
-            dataLoss.reset();
-            caughtUp = link.isCaughtUp();
-            stoppedAtNs = data.time().nowNs();
-            current = null;
-            data.state().master("");
+            dataLossPolicy.reset();
+            wasCaughtUp = link.isCaughtUp();
+            stoppedAtNs = data.monotonicClock().nowNs();
+            currentLink = null;
+            data.state().setMasterAddress("");
         }
     }
 
     /// Whether there has been no link for this long.
     boolean isStoppedFor(long ns) {
-        return current == null && data.time().nowNs() - stoppedAtNs > ns;
+        return currentLink == null && data.monotonicClock().nowNs() - stoppedAtNs > ns;
     }
 
     /// Whether this node has a complete copy of the shard's data as of some moment, however long ago.
     boolean isCaughtUp() {
-        var link = current;
-        return link == null ? caughtUp : link.isCaughtUp();
+        var link = currentLink;
+        return link == null ? wasCaughtUp : link.isCaughtUp();
     }
 
-    void caughtUp(boolean isCaughtUp) {
-        caughtUp = isCaughtUp;
+    void setCaughtUp(boolean isCaughtUp) {
+        wasCaughtUp = isCaughtUp;
     }
 
     /// Called when more of this node's append-only file is on disk.
     void onDurable() {
-        var link = current;
+        var link = currentLink;
         if (link != null) {
             link.onDurable();
         }

@@ -26,44 +26,45 @@ import org.jspecify.annotations.Nullable;
 
 /// Decides whether a replica may replicate from this node, and creates its [GrpcReplica].
 final class ReplicaAdmission {
-    private static final int REFUSED_MAX = 16;
+    private static final int REFUSED_REPLICAS_MAX = 16;
     private static final int HOST_LENGTH_MAX = 255;
 
-    private final SequencedSet<NodeEntry> refused = new LinkedHashSet<>();
+    private final SequencedSet<NodeEntry> refusedReplicas = new LinkedHashSet<>();
     private final ShardRole role;
-    private final RoleChanges changes;
+    private final RoleChanges roleChanges;
     private final CurrentRole currentRole;
     private final NodeIdentity identity;
-    private final Master self;
+    private final Master ownAddress;
     private final LocalData data;
     private final ConnectedReplicas replicas;
     private final BooleanSupplier hasSentinels;
 
-    /// @param self the id and address under which replicas follow this node
+    /// @param ownAddress the id and address under which replicas follow this node
     /// @param hasSentinels whether any sentinel watches this node
     ReplicaAdmission(
             ShardRole role,
-            RoleChanges changes,
+            RoleChanges roleChanges,
             CurrentRole currentRole,
             NodeIdentity identity,
-            Master self,
+            Master ownAddress,
             LocalData data,
             ConnectedReplicas replicas,
             BooleanSupplier hasSentinels) {
         this.role = role;
-        this.changes = changes;
+        this.roleChanges = roleChanges;
         this.currentRole = currentRole;
         this.identity = identity;
-        this.self = self;
+        this.ownAddress = ownAddress;
         this.data = data;
         this.replicas = replicas;
         this.hasSentinels = hasSentinels;
     }
 
     /// Only a node of the cluster may make its master step down, or acknowledge writes as one of its replicas.
-    boolean claimsMembership(Hello hello) {
+    boolean needsClusterRight(Hello hello) {
         var state = data.state();
-        return state.isClusterEnabled() && (role.isNewer(hello) || state.slots().node(hello.getNodeId()) != null);
+        return state.isClusterEnabled()
+                && (role.isSupersededBy(hello) || state.slotMap().node(hello.getNodeId()) != null);
     }
 
     /// Returns the reason why a replica is refused; null if it is accepted. A master steps down first if the
@@ -71,65 +72,65 @@ final class ReplicaAdmission {
     ///
     /// @param host the replica's address
     @Nullable
-    Refusal admit(Hello hello, String host) {
-        changes.replicaConnects(hello);
+    Refusal checkAdmission(Hello hello, String host) {
+        roleChanges.onReplicaHello(hello);
         if (hello.getNodeId().equals(identity.nodeId())) {
-            return refusal("it has the ID of this node: each node needs a directory of its own (dir)");
+            return buildRefusal("it has the ID of this node: each node needs a directory of its own (dir)");
         }
-        if (isFull()) {
-            return refusal(ConnectedReplicas.TOO_MANY);
+        if (isAtReplicaLimit()) {
+            return buildRefusal(ConnectedReplicas.TOO_MANY_REPLICAS_ERROR);
         }
         var link = currentRole.masterLink();
-        if (!role.isMaster() && link instanceof GrpcLink && !mayFollowReplica(hello)) {
+        if (!role.isMaster() && link instanceof GrpcLink && !allowsChainedReplica(hello)) {
             var master = link.master();
-            return refusal("not the master: following " + master).toBuilder()
+            return buildRefusal("not the master: following " + master).toBuilder()
                     .setMasterHost(master.host())
                     .setMasterPort(master.port())
                     .build();
         }
-        if (currentRole.upstream() != null) {
+        if (currentRole.upstreamChain() != null) {
             return null;
         }
-        noteRefused(hello, host);
-        return refusal(whyNoUpstream(link, hello, host));
+        recordRefusedReplica(hello, host);
+        return buildRefusal(noUpstreamReason(link, hello, host));
     }
 
-    private synchronized void noteRefused(Hello hello, String host) {
+    private synchronized void recordRefusedReplica(Hello hello, String host) {
         if (hello.getShardId().equals(identity.shardId())
                 && Ids.isValid(hello.getNodeId())
                 && host.length() <= HOST_LENGTH_MAX
                 && HostAndPort.isValid(host, hello.getPort())) {
-            refused.addLast(NodeEntry.newBuilder()
+            refusedReplicas.addLast(NodeEntry.newBuilder()
                     .setId(hello.getNodeId())
                     .setHost(host)
                     .setPort(hello.getPort())
                     .setPeerPort(hello.getPort())
                     .build());
         }
-        if (refused.size() > REFUSED_MAX) {
-            refused.removeFirst();
+        if (refusedReplicas.size() > REFUSED_REPLICAS_MAX) {
+            refusedReplicas.removeFirst();
         }
     }
 
     /// The IDs and addresses of the last replicas of this shard that this node could not serve.
-    synchronized List<NodeEntry> refused() {
-        return List.copyOf(refused);
+    synchronized List<NodeEntry> refusedReplicas() {
+        return List.copyOf(refusedReplicas);
     }
 
-    private boolean isFull() {
-        return replicas.nodes().size() >= ConnectedReplicas.REPLICAS_MAX;
+    private boolean isAtReplicaLimit() {
+        return replicas.grpcReplicas().size() >= ConnectedReplicas.REPLICAS_MAX;
     }
 
     /// Whether a replica may replicate from this node although this node is itself a replica.
     ///
     /// Sentinels find only the direct replicas of the master, so they would never elect such a replica.
-    private boolean mayFollowReplica(Hello hello) {
+    private boolean allowsChainedReplica(Hello hello) {
         return hello.getAcceptsReplica()
                 && !data.state().isClusterEnabled()
                 && (hello.getNeverElected() || !hasSentinels.getAsBoolean());
     }
 
-    private static String whyNoUpstream(@Nullable MasterLink link, Hello hello, String host) {
+    private static String noUpstreamReason(@Nullable MasterLink link, Hello hello, String host) {
         if (link == null) {
             return "not the master";
         }
@@ -137,11 +138,11 @@ final class ReplicaAdmission {
         boolean isCycle = master.id().equals(hello.getNodeId())
                 || (master.host().equals(host) && master.port() == hello.getPort());
         return isCycle
-                ? MasterCheck.REPLICATION_CYCLE
+                ? MasterCheck.REPLICATION_CYCLE_REASON
                 : "it is a replica and not connected to its own master " + master;
     }
 
-    Refusal refusal(String reason) {
+    Refusal buildRefusal(String reason) {
         return Refusal.newBuilder()
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setReason(reason)
@@ -156,13 +157,13 @@ final class ReplicaAdmission {
             ServerCallStreamObserver<MasterMessage> replicaStream,
             SingleThreadEventLoop loop) {
         synchronized (role) {
-            var upstream = currentRole.upstream();
-            if (upstream == null || isFull()) {
+            var upstream = currentRole.upstreamChain();
+            if (upstream == null || isAtReplicaLimit()) {
                 return null;
             }
-            var term = new Feed.Term(self, identity.shardId(), identity.replacedShardId(), upstream);
+            var term = new Feed.Term(ownAddress, identity.shardId(), identity.replacedShardId(), upstream);
             var replica =
-                    new GrpcReplica(data, replicas, term, hello, host, replicaStream, loop, currentRole::upstream);
+                    new GrpcReplica(data, replicas, term, hello, host, replicaStream, loop, currentRole::upstreamChain);
             replicas.add(replica);
             return replica;
         }

@@ -19,12 +19,12 @@ public final class ReplicaBroadcast implements Broadcast {
     }
 
     @Override
-    public void published(Slice channel, Slice message) {
+    public void sendToCluster(Slice channel, Slice message) {
         publish(channel, message, false);
     }
 
     @Override
-    public void publishedInShard(Slice channel, Slice message) {
+    public void sendToShard(Slice channel, Slice message) {
         publish(channel, message, true);
     }
 
@@ -40,7 +40,7 @@ public final class ReplicaBroadcast implements Broadcast {
         if (replicas.isEmpty()) {
             return;
         }
-        psyncReplicas.published(publication);
-        replicas.nodes().forEach(replica -> replica.publish(publication));
+        psyncReplicas.forwardPublication(publication);
+        replicas.grpcReplicas().forEach(replica -> replica.publish(publication));
     }
 }

@@ -29,22 +29,22 @@ final class ReplicaWaits implements AcknowledgementListener {
         this.psyncReplicas = psyncReplicas;
         this.data = data;
         this.journal = data.journal();
-        journal.file().addDurableListener(position -> check());
+        journal.file().addDurableListener(position -> resumeSatisfiedWaits());
     }
 
     @Override
-    public void replicaAcknowledged() {
-        check();
+    public void onReplicaAck() {
+        resumeSatisfiedWaits();
     }
 
     /// Blocks a session whose WAIT cannot be answered at once. Called on the session's event loop.
     ///
     /// @param timeoutMs 0 for no timeout
-    void await(Session session, int replicas, long timeoutMs) {
+    void awaitReplicas(Session session, int replicas, long timeoutMs) {
         begin(new Wait(session, false, 0, replicas), timeoutMs);
     }
 
-    /// Like [#await(Session, int, long)], for WAITAOF.
+    /// Like [#awaitReplicas(Session, int, long)], for WAITAOF.
     void awaitDurable(Session session, int local, int replicas, long timeoutMs) {
         begin(new Wait(session, true, local, replicas), timeoutMs);
     }
@@ -54,7 +54,9 @@ final class ReplicaWaits implements AcknowledgementListener {
         waits.add(wait);
         if (wait.replicas > 0) {
             // Replicas otherwise acknowledge only periodically.
-            connectedReplicas.quorum().askForAcknowledgements(data.time().nowNs());
+            connectedReplicas
+                    .quorum()
+                    .askForAcknowledgements(data.monotonicClock().nowNs());
             psyncReplicas.askForAcknowledgements(wait.position);
         }
         if (timeoutMs > 0) {
@@ -66,7 +68,7 @@ final class ReplicaWaits implements AcknowledgementListener {
     }
 
     /// Resumes the sessions whose wait is over.
-    private void check() {
+    private void resumeSatisfiedWaits() {
         if (waits.isEmpty()) {
             return;
         }
@@ -96,7 +98,7 @@ final class ReplicaWaits implements AcknowledgementListener {
         private final boolean durable;
         private final int local;
         private final int replicas;
-        private final AtomicBoolean ended = new AtomicBoolean();
+        private final AtomicBoolean isEnded = new AtomicBoolean();
 
         /// Used only by the session's event loop, so that a wait cannot end before its timeout is known.
         private @Nullable Future<?> timeout;
@@ -127,7 +129,7 @@ final class ReplicaWaits implements AcknowledgementListener {
 
         @Override
         public boolean unblock(@Nullable CommandException error) {
-            if (!ended.compareAndSet(false, true)) {
+            if (!isEnded.compareAndSet(false, true)) {
                 return false;
             }
             waits.remove(this);
@@ -168,7 +170,7 @@ final class ReplicaWaits implements AcknowledgementListener {
 
         @Override
         public void cancel() {
-            ended.set(true);
+            isEnded.set(true);
             waits.remove(this);
             cancelTimeout();
         }

@@ -43,7 +43,7 @@ public final class ReplicationCommands implements Family {
     private final Failover masterFailover;
     private final LocalData data;
     private final ConnectedReplicas connectedReplicas;
-    private final ReplicaWaits waits;
+    private final ReplicaWaits replicaWaits;
     private final WatchingSentinels sentinels;
     private final Consumer<Optional<HostAndPort>> onReplicaOf;
 
@@ -55,7 +55,7 @@ public final class ReplicationCommands implements Family {
             Failover masterFailover,
             LocalData data,
             ConnectedReplicas connectedReplicas,
-            ReplicaWaits waits,
+            ReplicaWaits replicaWaits,
             WatchingSentinels sentinels,
             Consumer<Optional<HostAndPort>> onReplicaOf) {
         this.currentRole = currentRole;
@@ -63,7 +63,7 @@ public final class ReplicationCommands implements Family {
         this.masterFailover = masterFailover;
         this.data = data;
         this.connectedReplicas = connectedReplicas;
-        this.waits = waits;
+        this.replicaWaits = replicaWaits;
         this.sentinels = sentinels;
         this.onReplicaOf = onReplicaOf;
     }
@@ -91,7 +91,7 @@ public final class ReplicationCommands implements Family {
             throw CommandException.error("REPLICAOF not allowed while failing over.");
         }
         if (call.at(1).is("NO") && call.at(2).is("ONE")) {
-            change(call.session(), Optional.empty());
+            beginRoleChange(call.session(), Optional.empty());
             return;
         }
         long port = call.longAt(2);
@@ -102,7 +102,7 @@ public final class ReplicationCommands implements Family {
         if (!HostAndPort.isValid(host, (int) port)) {
             throw CommandException.error("Invalid master host");
         }
-        change(call.session(), Optional.of(new HostAndPort(host, (int) port)));
+        beginRoleChange(call.session(), Optional.of(new HostAndPort(host, (int) port)));
     }
 
     final Command slaveof = runs("slaveof host port", ADMIN, NO_ASYNC_LOADING, NOSCRIPT, STALE)
@@ -110,7 +110,7 @@ public final class ReplicationCommands implements Family {
             .since("1.0.0", "O(1)")
             .by(this::replicaof);
 
-    private void change(Session session, Optional<HostAndPort> master) {
+    private void beginRoleChange(Session session, Optional<HostAndPort> master) {
         var work = BackgroundWork.begin(
                 master.map(address -> 2L * address.host().length()).orElse(0L));
         boolean isQueued = session.isInMulti();
@@ -119,8 +119,8 @@ public final class ReplicationCommands implements Family {
             session.reply().ok();
         }
         var changes = PendingChanges.of(session);
-        var change = changes.last.thenApplyAsync(_ -> changeRole(master), Thread::startVirtualThread);
-        changes.last = change;
+        var change = changes.lastChange.thenApplyAsync(_ -> changeRole(master), Thread::startVirtualThread);
+        changes.lastChange = change;
         changes.pendingCount++;
         var _ = change.thenAccept(error -> work.endWithReply(session.connection(), () -> {
             if (!isQueued) {
@@ -149,7 +149,7 @@ public final class ReplicationCommands implements Family {
 
     /// A client's wait for its changes of the role. Those of one transaction run in order, and share one wait.
     private static final class PendingChanges implements Waiting {
-        CompletableFuture<?> last = CompletableFuture.completedFuture(null);
+        CompletableFuture<?> lastChange = CompletableFuture.completedFuture(null);
         int pendingCount;
 
         static PendingChanges of(Session session) {
@@ -185,12 +185,12 @@ public final class ReplicationCommands implements Family {
         }
         var options = parseFailover(call);
         if (!masterFailover.begin(options)) {
-            throw failoverInProgress();
+            throw failoverInProgressError();
         }
         call.reply().ok();
     }
 
-    private static CommandException failoverInProgress() {
+    private static CommandException failoverInProgressError() {
         return CommandException.error("FAILOVER already in progress.");
     }
 
@@ -206,7 +206,7 @@ public final class ReplicationCommands implements Family {
                     throw CommandException.error("FAILOVER timeout must be greater than 0");
                 }
             } else if (word.is("TO") && i + 2 < call.count() && target == null) {
-                target = failoverTarget(call.at(i + 1).toString(), call.longAt(i + 2));
+                target = parseFailoverTarget(call.at(i + 1).toString(), call.longAt(i + 2));
                 i += 2;
             } else if (word.is("FORCE") && !isForced) {
                 isForced = true;
@@ -215,7 +215,7 @@ public final class ReplicationCommands implements Family {
             }
         }
         if (masterFailover.state() != Failover.State.NO_FAILOVER) {
-            throw failoverInProgress();
+            throw failoverInProgressError();
         }
         if (!currentRole.isMaster()) {
             throw CommandException.error("FAILOVER is not valid when server is a replica.");
@@ -223,17 +223,18 @@ public final class ReplicationCommands implements Family {
         if (!sentinels.isEmpty()) {
             throw CommandException.error("sentinels watch this node: use SENTINEL FAILOVER there");
         }
-        var replicas = connectedReplicas.nodes();
+        var replicas = connectedReplicas.grpcReplicas();
         if (replicas.isEmpty()) {
             throw CommandException.error("FAILOVER requires connected replicas.");
         }
         if (isForced && (timeoutMs == 0 || target == null)) {
             throw CommandException.error("FAILOVER with force option requires both a timeout and target HOST and IP.");
         }
-        return new Failover.FailoverOptions(target == null ? null : replicaAt(target, replicas), isForced, timeoutMs);
+        return new Failover.FailoverOptions(
+                target == null ? null : requireOnlineReplicaAt(target, replicas), isForced, timeoutMs);
     }
 
-    private static GrpcReplica replicaAt(HostAndPort address, List<GrpcReplica> replicas) {
+    private static GrpcReplica requireOnlineReplicaAt(HostAndPort address, List<GrpcReplica> replicas) {
         for (var replica : replicas) {
             if (replica.host().equals(address.host()) && replica.port() == address.port()) {
                 if (!replica.isOnline()) {
@@ -242,17 +243,17 @@ public final class ReplicationCommands implements Family {
                 return replica;
             }
         }
-        throw targetIsNoReplica();
+        throw notAReplicaError();
     }
 
-    private static HostAndPort failoverTarget(String host, long port) {
+    private static HostAndPort parseFailoverTarget(String host, long port) {
         if (port != (int) port || !HostAndPort.isValid(host, (int) port)) {
-            throw targetIsNoReplica();
+            throw notAReplicaError();
         }
         return new HostAndPort(host, (int) port);
     }
 
-    private static CommandException targetIsNoReplica() {
+    private static CommandException notAReplicaError() {
         return CommandException.error("FAILOVER target HOST and PORT is not a replica.");
     }
 
@@ -267,7 +268,7 @@ public final class ReplicationCommands implements Family {
     void role(Call call) {
         var reply = call.reply();
         long offset = data.journal().end();
-        if (currentRole.isShownAsMaster()) {
+        if (currentRole.isReportedAsMaster()) {
             var online =
                     connectedReplicas.all().stream().filter(Replica::isOnline).toList();
             reply.array(3);
@@ -278,18 +279,18 @@ public final class ReplicationCommands implements Family {
                 reply.array(3);
                 reply.bulk(replica.host());
                 reply.bulk(Integer.toString(replica.port()));
-                reply.bulk(Long.toString(replica.received()));
+                reply.bulk(Long.toString(replica.receivedPosition()));
             }
             return;
         }
         var link = currentRole.masterLink();
-        offset = link == null ? offset : link.offset(data.journal());
-        var master = currentRole.shownMaster();
+        offset = link == null ? offset : link.replicationOffset(data.journal());
+        var master = currentRole.reportedMaster();
         reply.array(5);
         reply.bulk("slave");
         reply.bulk(master.host());
         reply.integer(master.port());
-        reply.bulk(link == null ? "connect" : link.link().word());
+        reply.bulk(link == null ? "connect" : link.linkState().roleReplyName());
         reply.integer(offset);
     }
 
@@ -308,11 +309,11 @@ public final class ReplicationCommands implements Family {
         if (!currentRole.isMaster()) {
             throw CommandException.WAIT_ON_REPLICA;
         }
-        int acknowledged = connectedReplicas.received(written(call));
+        int acknowledged = connectedReplicas.received(lastWritePosition(call));
         if (acknowledged >= replicas || !call.mayBlockSession()) {
             call.reply().integer(acknowledged);
         } else {
-            waits.await(call.session(), (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
+            replicaWaits.awaitReplicas(call.session(), (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
         }
     }
 
@@ -341,20 +342,21 @@ public final class ReplicationCommands implements Family {
         if (local > 0 && !data.recovery().file().isAppendOnly()) {
             throw CommandException.WAITAOF_WITHOUT_APPENDONLY;
         }
-        long position = written(call);
-        int localCount = waits.local(position);
+        long position = lastWritePosition(call);
+        int localCount = replicaWaits.local(position);
         int replicaCount = connectedReplicas.durable(position);
         if ((localCount >= local && replicaCount >= replicas) || !call.mayBlockSession()) {
             call.reply().array(2);
             call.reply().integer(localCount);
             call.reply().integer(replicaCount);
         } else {
-            waits.awaitDurable(call.session(), (int) local, (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
+            replicaWaits.awaitDurable(
+                    call.session(), (int) local, (int) Math.min(Integer.MAX_VALUE, replicas), timeoutMs);
         }
     }
 
     /// The position in the journal after the client's last write. The writes of a running script are not included.
-    private static long written(Call call) {
+    private static long lastWritePosition(Call call) {
         return call.session().delegation().originSession().replyDependencies().writtenPosition();
     }
 }

@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     /// How many bytes gRPC buffers before a feed has to wait: several parts of a large value, so that one part is sent
     /// while the next one is prepared.
-    private static final int BUFFERED_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
+    private static final int SEND_BUFFER_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
 
     /// Further streams get an eighth of that, because small messages take several times their size on the heap.
-    private static final int LARGE_BUFFERS_MAX = 4;
+    private static final int FULL_BUFFER_STREAMS_MAX = 4;
 
     /// The limit for a node ID, which appears in INFO and in the log.
-    private static final int NAME_LENGTH_MAX = 255;
+    private static final int NODE_ID_LENGTH_MAX = 255;
 
     private final ReplicaAdmission admission;
     private final ConnectedReplicas replicas;
@@ -61,15 +61,15 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
         var replicaStream = (ServerCallStreamObserver<MasterMessage>) observer;
         int count = streamCount.incrementAndGet();
         var receiver = new ReplicaMessages(replicaStream, PeerConnection.current());
-        Context.current().addListener(over -> receiver.leave(), Runnable::run);
-        replicaStream.setOnReadyThreshold(count <= LARGE_BUFFERS_MAX ? BUFFERED_BYTES : BUFFERED_BYTES / 8);
+        Context.current().addListener(over -> receiver.releaseReference(), Runnable::run);
+        replicaStream.setOnReadyThreshold(count <= FULL_BUFFER_STREAMS_MAX ? SEND_BUFFER_BYTES : SEND_BUFFER_BYTES / 8);
         // With a handler, sending to a replica that has disconnected is not an error.
-        replicaStream.setOnCancelHandler(receiver::disconnected);
-        replicaStream.setOnReadyHandler(receiver::ready);
+        replicaStream.setOnCancelHandler(receiver::onDisconnected);
+        replicaStream.setOnReadyHandler(receiver::onReady);
         if (count > 2 * ConnectedReplicas.REPLICAS_MAX) {
             receiver.hasHello = true;
             replicaStream.onError(Status.RESOURCE_EXHAUSTED
-                    .withDescription(ConnectedReplicas.TOO_MANY)
+                    .withDescription(ConnectedReplicas.TOO_MANY_REPLICAS_ERROR)
                     .asRuntimeException());
         }
         return receiver;
@@ -87,9 +87,9 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
 
     /// While the event loop of a stream is blocked, neither side can hear the other, and neither must count as silent.
     private void sendStandbyHeartbeat(String nodeId, ServerCallStreamObserver<StandbyHeartbeat> call) {
-        for (var replica : replicas.nodes()) {
-            if (replica.nodeId().equals(nodeId) && replica.stalledNs() > 0 && call.isReady()) {
-                replica.progress().heard(clock.nowNs());
+        for (var replica : replicas.grpcReplicas()) {
+            if (replica.nodeId().equals(nodeId) && replica.eventLoopStallNs() > 0 && call.isReady()) {
+                replica.progress().markHeard(clock.nowNs());
                 call.onNext(StandbyHeartbeat.getDefaultInstance());
             }
         }
@@ -100,7 +100,7 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
         private final PeerConnection peer;
 
         /// The call, and the thread that handles its first message. The stream counts until both have ended.
-        private final AtomicInteger users = new AtomicInteger(1);
+        private final AtomicInteger referenceCount = new AtomicInteger(1);
 
         private boolean hasHello;
         private volatile boolean isDisconnected;
@@ -113,45 +113,45 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
 
         @Override
         public void onNext(ReplicaMessage message) {
-            if (message.hasHello() && !hasHello && users.compareAndSet(1, 2)) {
+            if (message.hasHello() && !hasHello && referenceCount.compareAndSet(1, 2)) {
                 hasHello = true;
                 Thread.startVirtualThread(() -> {
                     try {
                         begin(message.getHello()); // it may wait for a change of the role
                     } finally {
-                        leave();
+                        releaseReference();
                     }
                 });
             } else if (message.hasAck()) {
                 var current = replica;
                 if (current != null) {
-                    current.acknowledged(message.getAck());
+                    current.onAck(message.getAck());
                 }
             }
         }
 
-        private void leave() {
-            if (users.decrementAndGet() == 0) {
+        private void releaseReference() {
+            if (referenceCount.decrementAndGet() == 0) {
                 streamCount.decrementAndGet();
             }
         }
 
         private void begin(Hello hello) {
             var host = hello.getHost().isEmpty() ? peer.host() : hello.getHost();
-            if (!HostAndPort.isValid(host, hello.getPort()) || hello.getNodeId().length() > NAME_LENGTH_MAX) {
-                refuse(admission.refusal("its address is invalid, or its ID is too long"));
+            if (!HostAndPort.isValid(host, hello.getPort()) || hello.getNodeId().length() > NODE_ID_LENGTH_MAX) {
+                refuse(admission.buildRefusal("its address is invalid, or its ID is too long"));
                 return;
             }
-            var denial = admission.claimsMembership(hello) ? peer.user().permissionError(Right.CLUSTER) : null;
-            var refusal = denial == null ? admission.admit(hello, host) : admission.refusal(denial);
+            var denial = admission.needsClusterRight(hello) ? peer.user().permissionError(Right.CLUSTER) : null;
+            var refusal = denial == null ? admission.checkAdmission(hello, host) : admission.buildRefusal(denial);
             var admitted = refusal == null ? admission.register(hello, host, replicaStream, peer.eventLoop()) : null;
             if (admitted == null) {
-                refuse(refusal == null ? admission.refusal("not the master") : refusal);
+                refuse(refusal == null ? admission.buildRefusal("not the master") : refusal);
                 return;
             }
             replica = admitted;
             if (isDisconnected) {
-                disconnected();
+                onDisconnected();
             }
             admitted.start(config.get().timeoutSeconds());
         }
@@ -161,29 +161,29 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
             replicaStream.onCompleted();
         }
 
-        private void ready() {
+        private void onReady() {
             var current = replica;
             if (current != null) {
                 current.wake();
             }
         }
 
-        private void disconnected() {
+        private void onDisconnected() {
             isDisconnected = true;
             var current = replica;
             if (current != null) {
-                current.end("the replica has disconnected");
+                current.disconnect("the replica has disconnected");
             }
         }
 
         @Override
         public void onError(Throwable broken) {
-            disconnected();
+            onDisconnected();
         }
 
         @Override
         public void onCompleted() {
-            disconnected();
+            onDisconnected();
         }
     }
 }

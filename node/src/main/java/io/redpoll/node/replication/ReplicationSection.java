@@ -16,15 +16,15 @@ import java.util.function.Supplier;
 
 /// `# Replication` of INFO, in Redis 7's fields. The master's replication id is the shard's id.
 final class ReplicationSection implements InfoSection {
-    private static final String NO_ID = "0".repeat(40);
+    private static final String EMPTY_REPLICATION_ID = "0".repeat(40);
 
     private final CurrentRole role;
     private final NodeIdentity identity;
     private final LocalData data;
     private final ConnectedReplicas connectedReplicas;
     private final Failover failover;
-    private final ServingChecks checks;
-    private final StrictGate gate;
+    private final ServingChecks servingChecks;
+    private final StrictGate strictGate;
     private final Supplier<ReplicationConfig> replicationConfig;
     private final Supplier<JournalConfig> journalConfig;
 
@@ -34,8 +34,8 @@ final class ReplicationSection implements InfoSection {
             LocalData data,
             ConnectedReplicas connectedReplicas,
             Failover failover,
-            ServingChecks checks,
-            StrictGate gate,
+            ServingChecks servingChecks,
+            StrictGate strictGate,
             Supplier<ReplicationConfig> replicationConfig,
             Supplier<JournalConfig> journalConfig) {
         this.role = role;
@@ -43,8 +43,8 @@ final class ReplicationSection implements InfoSection {
         this.data = data;
         this.connectedReplicas = connectedReplicas;
         this.failover = failover;
-        this.checks = checks;
-        this.gate = gate;
+        this.servingChecks = servingChecks;
+        this.strictGate = strictGate;
         this.replicationConfig = replicationConfig;
         this.journalConfig = journalConfig;
     }
@@ -56,7 +56,7 @@ final class ReplicationSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        boolean isMaster = role.isShownAsMaster();
+        boolean isMaster = role.isReportedAsMaster();
         to.line("role", isMaster ? "master" : "slave");
         if (!isMaster) {
             writeLink(to);
@@ -68,7 +68,7 @@ final class ReplicationSection implements InfoSection {
     private void writeLink(InfoLines to) {
         var link = role.masterLink();
         var config = replicationConfig.get();
-        var master = role.shownMaster();
+        var master = role.reportedMaster();
         to.line("master_host", master.host());
         to.line("master_port", master.port());
         if (link == null) {
@@ -82,16 +82,16 @@ final class ReplicationSection implements InfoSection {
     }
 
     private void writeLink(MasterLink link, InfoLines to) {
-        var state = link.link();
+        var state = link.linkState();
         boolean isUp = state == FeedReceiver.Link.CONNECTED;
         to.line("master_link_status", isUp ? "up" : "down");
         to.line("master_last_io_seconds_ago", isUp ? secondsSince(link.heardAtNs()) : -1);
         to.line("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
-        long offset = link.offset(data.journal());
+        long offset = link.replicationOffset(data.journal());
         to.line("slave_read_repl_offset", offset);
         to.line("slave_repl_offset", offset);
         if (state == FeedReceiver.Link.SYNC) {
-            to.line("master_sync_read_bytes", link.syncBytes());
+            to.line("master_sync_read_bytes", link.syncReceivedBytes());
         }
         if (!isUp) {
             to.line("master_link_down_since_seconds", secondsSince(link.downSinceNs()));
@@ -107,7 +107,7 @@ final class ReplicationSection implements InfoSection {
             to.line(
                     "min_slaves_good_slaves",
                     connectedReplicas.countInSync(
-                            config.lagSecondsMax(), data.time().nowNs()));
+                            config.lagSecondsMax(), data.monotonicClock().nowNs()));
         }
         int number = 0;
         for (var replica : replicas) {
@@ -117,8 +117,8 @@ final class ReplicationSection implements InfoSection {
                             .formatted(
                                     replica.host(),
                                     replica.port(),
-                                    replica.stage().word(),
-                                    replica.received(),
+                                    replica.stage().infoName(),
+                                    replica.receivedPosition(),
                                     secondsSince(replica.heardAtNs())));
         }
     }
@@ -128,9 +128,9 @@ final class ReplicationSection implements InfoSection {
         var shard = identity.shardId();
         long end = journal.end();
         long from = journal.backlogStart();
-        to.line("master_failover_state", failover.state().word);
-        to.line("master_replid", shard.isEmpty() ? NO_ID : shard);
-        to.line("master_replid2", NO_ID);
+        to.line("master_failover_state", failover.state().infoName);
+        to.line("master_replid", shard.isEmpty() ? EMPTY_REPLICATION_ID : shard);
+        to.line("master_replid2", EMPTY_REPLICATION_ID);
         to.line("master_repl_offset", end);
         to.line("second_repl_offset", -1);
         to.line("repl_backlog_active", journal.isActive());
@@ -139,22 +139,22 @@ final class ReplicationSection implements InfoSection {
         to.line("repl_backlog_histlen", journal.isActive() ? end - from : 0);
         to.line("epoch", journal.epochs().epoch());
         to.line("durable_offset", journal.file().durable());
-        to.line("cut_off", data.state().is(ServingState.CUT_OFF));
+        to.line("cut_off", data.state().is(ServingState.LEASE_EXPIRED));
         to.line("undone_bytes", data.recovery().reloader().undoneBytes());
         to.line("undone_file", data.recovery().reloader().undoneFile());
         writeStrict(to);
     }
 
     private void writeStrict(InfoLines to) {
-        var config = gate.config();
+        var config = strictGate.config();
         to.line("replication_mode", config.isStrict() ? "strict" : "async");
         if (config.isStrict()) {
             to.line("strict_replicas", config.requiredReplicas());
-            to.line("strict_state", checks.strictState());
+            to.line("strict_state", servingChecks.strictState());
         }
     }
 
     private long secondsSince(long ns) {
-        return Math.max(0, TimeUnit.NANOSECONDS.toSeconds(data.time().nowNs() - ns));
+        return Math.max(0, TimeUnit.NANOSECONDS.toSeconds(data.monotonicClock().nowNs() - ns));
     }
 }

@@ -22,7 +22,7 @@ import java.util.function.BooleanSupplier;
 final class ReplyGates implements AcknowledgementListener {
     private final LocalData data;
     private final ConnectedReplicas connectedReplicas;
-    private final StrictAgreement agreement;
+    private final StrictAgreement strictAgreement;
     private final StrictGate strictGate;
     private final WriteLease writeLease;
     private final LeaseGate leaseGate;
@@ -38,61 +38,66 @@ final class ReplyGates implements AcknowledgementListener {
         this.data = data;
         this.connectedReplicas = connectedReplicas;
         var journal = data.journal();
-        agreement = new StrictAgreement(connectedReplicas.quorum(), journal, isMonitored, data.time());
+        strictAgreement = new StrictAgreement(connectedReplicas.quorum(), journal, isMonitored, data.monotonicClock());
         var journalGate = new JournalGate(journal, data.recovery().file()::isTransitory);
-        strictGate =
-                new StrictGate(journal, connectedReplicas.quorum(), journalGate, agreement, data.state(), data.time());
+        strictGate = new StrictGate(
+                journal, connectedReplicas.quorum(), journalGate, strictAgreement, data.state(), data.monotonicClock());
         writeLease = new WriteLease(
-                data.state(), identity::shardId, new LeaseGrantors(connectedReplicas, sentinels), data.time());
+                data.state(),
+                identity::shardId,
+                new LeaseGrantors(connectedReplicas, sentinels),
+                data.monotonicClock());
         leaseGate = new LeaseGate(writeLease, strictGate);
     }
 
     @Override
-    public void replicaAcknowledged() {
-        writeLease.acknowledged();
-        strictGate.release();
-        leaseGate.release();
+    public void onReplicaAck() {
+        writeLease.onReplicaAck();
+        strictGate.releaseSafeReplies();
+        leaseGate.releaseHeldReplies();
     }
 
     /// Applies the terms of the write lease that the sentinels have sent.
-    void leaseTerms(LeaseTerms terms) {
-        writeLease.terms(terms);
-        leaseGate.release();
+    void applyLeaseTerms(LeaseTerms terms) {
+        writeLease.applyTerms(terms);
+        leaseGate.releaseHeldReplies();
     }
 
-    void leaseGranted(LeaseRequest request) {
-        writeLease.granted(request.getFromNs());
-        leaseGate.release();
+    void onLeaseGranted(LeaseRequest request) {
+        writeLease.onGranted(request.getFromNs());
+        leaseGate.releaseHeldReplies();
     }
 
     /// Drops the held replies that the next master may contradict.
-    void steppedDown(long masterPeriod) {
-        boolean isReplicated = connectedReplicas.wasReceived(data.journal().end());
-        strictGate.steppedDown(masterPeriod, isReplicated);
+    void onSteppedDown(long masterPeriod) {
+        boolean isReplicated =
+                connectedReplicas.wasReceivedByAnyReplica(data.journal().end());
+        strictGate.onSteppedDown(masterPeriod, isReplicated);
         if (!isReplicated) {
-            writeLease.giveUp();
+            writeLease.expireEarly();
         }
     }
 
     /// Whether the journal up to a position would survive a crash of this node: it is as durable here as
     /// configured, and a replica that can be elected has it. If the cluster map lists no replicas, the append-only
     /// file must have it, if there is one.
-    boolean isSafe(long position) {
-        connectedReplicas.quorum().askForAcknowledgements(data.time().nowNs());
-        var replicas = data.state().slots().replicas();
+    boolean isCrashSafe(long position) {
+        connectedReplicas.quorum().askForAcknowledgements(data.monotonicClock().nowNs());
+        var replicas = data.state().slotMap().ownReplicaIds();
         var file = data.journal().file();
-        return strictGate.isSafe(position)
+        return strictGate.areWritesSafeUpTo(position)
                 && (replicas.isEmpty()
                         ? !file.hasFile() || position <= file.written()
-                        : connectedReplicas.isAnySuccessorAt(position, replicas, agreement.replicas() > 0));
+                        : connectedReplicas.hasAnyCandidateReceived(
+                                position, replicas, strictAgreement.configuredReplicaCount() > 0));
     }
 
     StrictConfig strictConfig() {
         return strictGate.config();
     }
 
-    StrictAgreement agreement() {
-        return agreement;
+    StrictAgreement strictAgreement() {
+        return strictAgreement;
     }
 
     StrictGate strictGate() {

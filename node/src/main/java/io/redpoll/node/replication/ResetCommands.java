@@ -32,30 +32,30 @@ import org.jspecify.annotations.Nullable;
 
 /// CLUSTER RESET, by which a node leaves its cluster.
 public final class ResetCommands implements Family {
-    private static final int TURN_SECONDS_MAX = 10;
+    private static final int LOCK_TIMEOUT_SECONDS = 10;
 
-    private final ReentrantLock leaving = new ReentrantLock(true);
-    private final RoleChanges changes;
+    private final ReentrantLock resetLock = new ReentrantLock(true);
+    private final RoleChanges roleChanges;
     private final MasterState masterState;
     private final LocalData data;
-    private final @Nullable ControlLink control;
-    private final Function<String, @Nullable String> deleteOldCopies;
+    private final @Nullable ControlLink controlLink;
+    private final Function<String, @Nullable String> deleteLeftoverKeys;
 
-    /// @param control null outside a cluster
-    /// @param deleteOldCopies deletes leftover keys of slots that have moved to other shards. It returns null if
-    ///     the node is empty afterwards, its argument if the node has other keys, and otherwise the reason for the
-    ///     failure.
+    /// @param controlLink null outside a cluster
+    /// @param deleteLeftoverKeys deletes leftover keys of slots that have moved to other shards. It returns null
+    ///     if the node is empty afterwards, its argument if the node has other keys, and otherwise the reason for
+    ///     the failure.
     ResetCommands(
-            RoleChanges changes,
+            RoleChanges roleChanges,
             MasterState masterState,
             LocalData data,
-            @Nullable ControlLink control,
-            Function<String, @Nullable String> deleteOldCopies) {
-        this.changes = changes;
+            @Nullable ControlLink controlLink,
+            Function<String, @Nullable String> deleteLeftoverKeys) {
+        this.roleChanges = roleChanges;
         this.masterState = masterState;
         this.data = data;
-        this.control = control;
-        this.deleteOldCopies = deleteOldCopies;
+        this.controlLink = controlLink;
+        this.deleteLeftoverKeys = deleteLeftoverKeys;
     }
 
     @Override
@@ -73,7 +73,7 @@ public final class ResetCommands implements Family {
     /// and one that has replicas first hands its shard over to one of them. HARD does the same as SOFT: the node
     /// keeps its id.
     void clusterReset(Call call) {
-        var link = control;
+        var link = controlLink;
         if (link == null) {
             throw CLUSTER_DISABLED;
         }
@@ -85,7 +85,7 @@ public final class ResetCommands implements Family {
 
     private @Nullable String reset(ControlLink link) {
         try {
-            var refusal = leave(link);
+            var refusal = leaveCluster(link);
             // The link to the sentinels stays open: until this node joins another cluster, it redirects clients that
             // still ask it for keys.
             return refusal == null ? link.awaitSentinelReplacement() : refusal;
@@ -100,45 +100,45 @@ public final class ResetCommands implements Family {
     }
 
     /// Runs one reset at a time, because each keeps a version of the map while it waits for the sentinels.
-    private @Nullable String leave(ControlLink link) throws IOException, InterruptedException {
-        if (!leaving.tryLock(TURN_SECONDS_MAX, TimeUnit.SECONDS)) {
+    private @Nullable String leaveCluster(ControlLink link) throws IOException, InterruptedException {
+        if (!resetLock.tryLock(LOCK_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
             return "another CLUSTER RESET is in progress";
         }
         try {
-            var keysLeft = refusalForKeys();
+            var keysLeft = refusalIfKeysRemain();
             if (keysLeft != null) {
                 return keysLeft;
             }
-            var refusal = leaveMap(link);
-            var slots = data.state().slots();
+            var refusal = removeSelfFromMap(link);
+            var slots = data.state().slotMap();
             // Another client may have just removed this node by CLUSTER FORGET.
-            return refusal == null || slots.node(slots.self()) == null ? changes.leaveShard() : refusal;
+            return refusal == null || slots.node(slots.ownNodeId()) == null ? roleChanges.leaveShard() : refusal;
         } finally {
-            leaving.unlock();
+            resetLock.unlock();
         }
     }
 
-    private @Nullable String refusalForKeys() {
+    private @Nullable String refusalIfKeysRemain() {
         if (masterState.isMaster()) {
-            return deleteOldCopies.apply(RoleChanges.HAS_KEYS);
+            return deleteLeftoverKeys.apply(RoleChanges.RESET_WITH_KEYS_ERROR);
         }
-        boolean awaitsElection = data.state().slots().isMaster();
-        return awaitsElection && data.keys() > 0 ? RoleChanges.HAS_KEYS : null;
+        boolean awaitsElection = data.state().slotMap().isMaster();
+        return awaitsElection && data.keyCount() > 0 ? RoleChanges.RESET_WITH_KEYS_ERROR : null;
     }
 
-    private @Nullable String leaveMap(ControlLink link) throws IOException {
-        var slots = data.state().slots();
-        var own = slots.shardOfNode(slots.self());
+    private @Nullable String removeSelfFromMap(ControlLink link) throws IOException {
+        var slots = data.state().slotMap();
+        var own = slots.shardOfNode(slots.ownNodeId());
         if (own == null) {
             return null;
         }
         if (slots.version() == 0) { // its slots are only a draft, which no sentinel knows
-            link.forgetDraft();
+            link.forgetDraftMap();
             return null;
         }
         if (slots.isMaster() && own.getReplicasCount() > 0) {
             var reply = link.handOver(HandOverRequest.newBuilder()
-                            .setNodeId(slots.self())
+                            .setNodeId(slots.ownNodeId())
                             .setGoal(HandOverGoal.TO_GO)
                             .build())
                     .join();
@@ -150,17 +150,17 @@ public final class ResetCommands implements Family {
                     link,
                     Proposal.newBuilder()
                             .setAssign(AssignSlots.newBuilder()
-                                    .setNodeId(slots.self())
+                                    .setNodeId(slots.ownNodeId())
                                     .addAllSlots(own.getSlotsList())
                                     .setRemove(true)));
             // A retry is refused if the first attempt has succeeded without an answer.
-            var now = data.state().slots().shardOfNode(slots.self());
+            var now = data.state().slotMap().shardOfNode(slots.ownNodeId());
             if (refusal != null && now != null && now.getSlotsCount() > 0) {
                 return refusal;
             }
         }
         return propose(
-                link, Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(slots.self())));
+                link, Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(slots.ownNodeId())));
     }
 
     /// Retries, because this node may just be connecting to another sentinel if other nodes are reset, too.

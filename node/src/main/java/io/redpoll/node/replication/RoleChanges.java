@@ -28,22 +28,22 @@ import org.jspecify.annotations.Nullable;
 /// [ShardRole] decides. Each change holds its monitor, and may wait for the disk and for the thread of the link,
 /// so none runs on an event loop.
 final class RoleChanges {
-    static final String HAS_KEYS = "CLUSTER RESET can't be called with master nodes containing keys";
+    static final String RESET_WITH_KEYS_ERROR = "CLUSTER RESET can't be called with master nodes containing keys";
 
     private static final Logger LOG = Logger.getLogger(RoleChanges.class.getName());
 
     /// How long a replica waits for the result of an election. SENTINEL RESET can make the sentinels forget it.
-    private static final long UNLINKED_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long ELECTION_RESULT_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final ShardRole role;
     private final ShardAssignment assignment;
     private final RoleEffects effects;
     private final NodeIdentity identity;
     private final LocalData data;
-    private final MasterLinks links;
-    private final StandaloneRole standalone;
-    private final ReplyGates gates;
-    private final LostWritesCheck lostWrites;
+    private final MasterLinks masterLinks;
+    private final StandaloneRole standaloneRole;
+    private final ReplyGates replyGates;
+    private final LostWritesCheck lostWritesCheck;
     private final BooleanSupplier hasSentinels;
 
     /// Guarded by the monitor of the role.
@@ -58,20 +58,20 @@ final class RoleChanges {
             RoleEffects effects,
             NodeIdentity identity,
             LocalData data,
-            MasterLinks links,
-            StandaloneRole standalone,
-            ReplyGates gates,
-            LostWritesCheck lostWrites,
+            MasterLinks masterLinks,
+            StandaloneRole standaloneRole,
+            ReplyGates replyGates,
+            LostWritesCheck lostWritesCheck,
             BooleanSupplier hasSentinels) {
         this.role = role;
         this.assignment = assignment;
         this.effects = effects;
         this.identity = identity;
         this.data = data;
-        this.links = links;
-        this.standalone = standalone;
-        this.gates = gates;
-        this.lostWrites = lostWrites;
+        this.masterLinks = masterLinks;
+        this.standaloneRole = standaloneRole;
+        this.replyGates = replyGates;
+        this.lostWritesCheck = lostWritesCheck;
         this.hasSentinels = hasSentinels;
     }
 
@@ -81,18 +81,18 @@ final class RoleChanges {
     /// @param loaded what was found on disk; null without an append-only file
     void start(@Nullable AofLoadResult loaded) throws IOException {
         synchronized (role) {
-            startFiles = StartFiles.of(loaded, data, identity, gates.strictConfig());
-            links.caughtUp(startFiles.areComplete());
+            startFiles = StartFiles.of(loaded, data, identity, replyGates.strictConfig());
+            masterLinks.setCaughtUp(startFiles.areComplete());
             if (loaded != null && loaded.isEdited()) {
-                effects.noteEditedLog();
+                effects.markAofEdited();
             }
             if (!data.state().isClusterEnabled()) {
-                gates.writeLease().awaitTerms();
-                standalone.resume(role, effects, loaded, gates.strictConfig());
-                if (!standalone.hasSentinels()) {
-                    gates.writeLease().forgetTerms();
+                replyGates.writeLease().holdRepliesUntilTerms();
+                standaloneRole.restoreRole(role, effects, loaded, replyGates.strictConfig());
+                if (!standaloneRole.hasSentinels()) {
+                    replyGates.writeLease().forgetTerms();
                 } else if (loaded == null && role.isMaster()) {
-                    lostWrites.begin();
+                    lostWritesCheck.begin();
                 }
             }
         }
@@ -101,7 +101,7 @@ final class RoleChanges {
     /// How far the files of this node reach, for an election. Empty if it follows a master, or if the sentinels
     /// need not know. The caller holds the monitor of the role.
     Optional<Position> filePosition() {
-        return links.current() == null
+        return masterLinks.currentLink() == null
                 ? startFiles.endIfUnchanged(data, identity).or(this::endOfWritesIfNeeded)
                 : Optional.empty();
     }
@@ -109,17 +109,17 @@ final class RoleChanges {
     /// Empty if the journal's end, and whether this node is caught up, already tell the sentinels what it has.
     private Optional<Position> endOfWritesIfNeeded() {
         var end = data.endOfWrites();
-        boolean isEnding = data.state().is(ServingState.ENDING) && links.isCaughtUp();
+        boolean isEnding = data.state().is(ServingState.SHUTTING_DOWN) && masterLinks.isCaughtUp();
         return isEnding || !end.equals(data.position()) ? Optional.of(end) : Optional.empty();
     }
 
     /// Follows the master that the map names, if that is another node. The map alone never makes this node the
     /// master.
-    void mapChanged(SlotMap map) {
+    void onMapChanged(SlotMap map) {
         synchronized (role) {
             assignment.apply(map);
-            effects.holdCommandsWithoutMaster();
-            gates.strictGate().release(); // a replica may have become a voter
+            effects.pauseWhileMasterUnknown();
+            replyGates.strictGate().releaseSafeReplies(); // a replica may have become a voter
         }
     }
 
@@ -129,22 +129,22 @@ final class RoleChanges {
     @Nullable
     String leaveShard() throws IOException, InterruptedException {
         synchronized (role) {
-            if (data.state().slots().shardOfNode(identity.nodeId()) != null) {
+            if (data.state().slotMap().shardOfNode(identity.nodeId()) != null) {
                 return "this node was added to a cluster again";
             }
             if (role.isMaster()) {
                 role.stepDown("this node leaves the cluster");
-                if (data.keys() > 0) {
-                    return HAS_KEYS;
+                if (data.keyCount() > 0) {
+                    return RESET_WITH_KEYS_ERROR;
                 }
             }
-            links.stop();
+            masterLinks.stop();
             try (var buffer = new ReassemblyBuffer();
                     var emptySync = new FullSync(data, 0, EpochTable.EMPTY, buffer, 0, () -> false)) {
                 emptySync.replace();
             }
-            identity.leave();
-            links.caughtUp(false);
+            identity.leaveShard();
+            masterLinks.setCaughtUp(false);
             return null;
         }
     }
@@ -152,7 +152,7 @@ final class RoleChanges {
     /// REPLICAOF: follows the server at an address, whatever data is here. Waits for the disk.
     void replicaOf(String host, int port) throws IOException {
         synchronized (role) {
-            role.follow(Master.at(host, port));
+            role.follow(Master.atAddress(host, port));
         }
     }
 
@@ -160,12 +160,12 @@ final class RoleChanges {
     /// this node before.
     void replicaOfNoOne() throws IOException {
         synchronized (role) {
-            standalone.rememberSentinels(false);
-            gates.writeLease().forgetTerms();
-            gates.strictGate().release();
+            standaloneRole.saveHasSentinels(false);
+            replyGates.writeLease().forgetTerms();
+            replyGates.strictGate().releaseSafeReplies();
             if (!role.isMaster()) {
-                links.stop();
-                role.becomeMaster(role.nextEpoch(), role.ownCoordinator());
+                masterLinks.stop();
+                role.becomeMaster(role.nextEpoch(), role.newOwnCoordinatorName());
             }
         }
     }
@@ -173,11 +173,11 @@ final class RoleChanges {
     /// Called when the master turns out to be of the other kind (Redpoll node or Redis server).
     void replaceLink(MasterLink former, Master found) {
         synchronized (role) {
-            if (!former.equals(links.current())) {
+            if (!former.equals(masterLinks.currentLink())) {
                 return;
             }
             try {
-                links.stop();
+                masterLinks.stop();
                 role.follow(found);
             } catch (IOException e) {
                 LOG.log(Level.SEVERE, "Cannot follow " + found + ": writing this node's role to disk failed", e);
@@ -186,13 +186,13 @@ final class RoleChanges {
     }
 
     /// Steps down if a connecting replica reports a newer epoch, or has writes that this master has lost.
-    void replicaConnects(Hello hello) {
-        if (lostWrites.isOpen()) {
+    void onReplicaHello(Hello hello) {
+        if (lostWritesCheck.isUnchangedSinceRestart()) {
             checkForLostWrites(hello);
         }
-        if (role.isNewer(hello)) {
+        if (role.isSupersededBy(hello)) {
             synchronized (role) {
-                role.heard(hello);
+                role.stepDownIfSuperseded(hello);
             }
         }
     }
@@ -200,9 +200,9 @@ final class RoleChanges {
     /// Makes a restarted master wait for an election if a replica may have newer data.
     private void checkForLostWrites(Hello hello) {
         synchronized (role) {
-            if (role.isMaster() && lostWrites.findsLostWrites(hello)) {
-                startFiles = StartFiles.of(null, data, identity, gates.strictConfig());
-                links.caughtUp(false);
+            if (role.isMaster() && lostWritesCheck.detectLostWrites(hello)) {
+                startFiles = StartFiles.of(null, data, identity, replyGates.strictConfig());
+                masterLinks.setCaughtUp(false);
                 effects.holdCommands();
                 role.stepDown(
                         "a replica may have writes that this node has lost in its restart. The sentinels will elect a"
@@ -213,11 +213,11 @@ final class RoleChanges {
 
     /// Saves what has changed about the master and the sentinels, and reconnects if no sentinel names a master.
     void tick() throws IOException {
-        var link = links.current();
-        if (link != null && link.hasReplaced()) {
-            noteReplaced(link);
+        var link = masterLinks.currentLink();
+        if (link != null && link.isReplacedDataDurable()) {
+            recordDataReplaced(link);
         }
-        if (!data.state().isClusterEnabled() && !standalone.hasSentinels() && hasSentinels.getAsBoolean()) {
+        if (!data.state().isClusterEnabled() && !standaloneRole.hasSentinels() && hasSentinels.getAsBoolean()) {
             noteSentinels();
         }
         if (isForgottenReplica()) {
@@ -225,11 +225,11 @@ final class RoleChanges {
         }
     }
 
-    private void noteReplaced(MasterLink link) throws IOException {
+    private void recordDataReplaced(MasterLink link) throws IOException {
         synchronized (role) {
-            if (link.equals(links.current())) {
-                link.replaced();
-                standalone.remember(role.masterEpoch(), link.master());
+            if (link.equals(masterLinks.currentLink())) {
+                link.onDataReplaced();
+                standaloneRole.saveRole(role.masterEpoch(), link.master());
             }
         }
     }
@@ -238,23 +238,23 @@ final class RoleChanges {
     private boolean isForgottenReplica() {
         return !isClosed
                 && !data.state().isClusterEnabled()
-                && standalone.expectedMaster() != null
-                && links.isStoppedFor(UNLINKED_NS_MAX);
+                && standaloneRole.expectedMaster() != null
+                && masterLinks.isStoppedFor(ELECTION_RESULT_WAIT_NS);
     }
 
     /// Connects as after a restart. If that master has become a replica, it names the new one.
     private void followLastMaster() throws IOException {
         synchronized (role) {
-            var last = standalone.expectedMaster();
+            var last = standaloneRole.expectedMaster();
             if (last != null && isForgottenReplica()) {
-                role.follow(last.withId("").withoutReplacing());
+                role.follow(last.withId("").withoutDataReplacement());
             }
         }
     }
 
     private void noteSentinels() throws IOException {
         synchronized (role) {
-            standalone.rememberSentinels(true);
+            standaloneRole.saveHasSentinels(true);
         }
     }
 
@@ -262,9 +262,9 @@ final class RoleChanges {
     void close() {
         synchronized (role) {
             isClosed = true;
-            links.stop();
+            masterLinks.stop();
             role.close();
-            links.closePsyncClient();
+            masterLinks.closePsyncClient();
         }
     }
 }

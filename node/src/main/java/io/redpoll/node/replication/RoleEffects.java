@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
 /// another master, because many clients ask the sentinels for the master only when they connect. Redis Sentinel sends
 /// CLIENT KILL for the same reason.
 final class RoleEffects implements ShardRole.Effects {
-    private static final String HAS_OTHER_DATA = "the new master lacks a write that its replicas may have";
+    private static final String MISSING_WRITE_REASON = "the new master lacks a write that its replicas may have";
 
     private final MasterState masterState;
     private final NodeIdentity identity;
-    private final Master self;
+    private final Master ownAddress;
     private final LocalData data;
     private final ConnectedReplicas replicas;
     private final PsyncReplicas psyncReplicas;
-    private final ReplicaWaits waits;
-    private final ReplyGates gates;
+    private final ReplicaWaits replicaWaits;
+    private final ReplyGates replyGates;
     private final FailoverPause failoverPause;
-    private final MasterLinks links;
-    private final ServingChecks checks;
-    private final StandaloneRole standalone;
-    private final LostWritesCheck lostWrites;
+    private final MasterLinks masterLinks;
+    private final ServingChecks servingChecks;
+    private final StandaloneRole standaloneRole;
+    private final LostWritesCheck lostWritesCheck;
     private final Sessions sessions;
     private final BooleanSupplier isMonitored;
 
@@ -45,72 +45,74 @@ final class RoleEffects implements ShardRole.Effects {
     /// master since.
     private @Nullable Master lastMaster;
 
-    private boolean wasLogEdited;
+    private boolean wasAofEdited;
 
-    /// @param self the id and address under which other nodes would follow this node
+    /// @param ownAddress the id and address under which other nodes would follow this node
     /// @param isMonitored whether sentinels have watched this node, even if they do not reach it now
     RoleEffects(
             MasterState masterState,
             NodeIdentity identity,
-            Master self,
+            Master ownAddress,
             LocalData data,
             ConnectedReplicas replicas,
             PsyncReplicas psyncReplicas,
-            ReplicaWaits waits,
-            ReplyGates gates,
+            ReplicaWaits replicaWaits,
+            ReplyGates replyGates,
             FailoverPause failoverPause,
-            MasterLinks links,
-            ServingChecks checks,
-            StandaloneRole standalone,
-            LostWritesCheck lostWrites,
+            MasterLinks masterLinks,
+            ServingChecks servingChecks,
+            StandaloneRole standaloneRole,
+            LostWritesCheck lostWritesCheck,
             Sessions sessions,
             BooleanSupplier isMonitored) {
         this.masterState = masterState;
         this.identity = identity;
-        this.self = self;
+        this.ownAddress = ownAddress;
         this.data = data;
         this.replicas = replicas;
         this.psyncReplicas = psyncReplicas;
-        this.waits = waits;
-        this.gates = gates;
+        this.replicaWaits = replicaWaits;
+        this.replyGates = replyGates;
         this.failoverPause = failoverPause;
-        this.links = links;
-        this.checks = checks;
-        this.standalone = standalone;
-        this.lostWrites = lostWrites;
+        this.masterLinks = masterLinks;
+        this.servingChecks = servingChecks;
+        this.standaloneRole = standaloneRole;
+        this.lostWritesCheck = lostWritesCheck;
         this.sessions = sessions;
         this.isMonitored = isMonitored;
     }
 
     /// Notes that the start has found an edited log, whose epochs do not count until it has a new base.
-    void noteEditedLog() {
-        wasLogEdited = true;
+    void markAofEdited() {
+        wasAofEdited = true;
     }
 
     @Override
     public long keys() {
-        return data.keys();
+        return data.keyCount();
     }
 
     @Override
     public boolean isFollowing() {
-        return links.current() != null;
+        return masterLinks.currentLink() != null;
     }
 
     @Override
     public boolean isInFullSync() {
-        var link = links.current();
-        return link != null && link.link() == FeedReceiver.Link.SYNC;
+        var link = masterLinks.currentLink();
+        return link != null && link.linkState() == FeedReceiver.Link.SYNC;
     }
 
     @Override
     public boolean isCaughtUp() {
-        return links.isCaughtUp() && !lostWrites.isStillEmpty() && !data.state().is(ServingState.ENDING);
+        return masterLinks.isCaughtUp()
+                && !lostWritesCheck.isStillEmpty()
+                && !data.state().is(ServingState.SHUTTING_DOWN);
     }
 
     @Override
     public void caughtUp(boolean isCaughtUp) {
-        links.caughtUp(isCaughtUp);
+        masterLinks.setCaughtUp(isCaughtUp);
     }
 
     @Override
@@ -123,20 +125,20 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public void promised() {
-        holdCommandsWithoutMaster();
+        pauseWhileMasterUnknown();
     }
 
     @Override
     public void awaitWrites() {
-        failoverPause.steppedDown();
-        data.awaitWrites();
+        failoverPause.onSteppedDown();
+        data.awaitRunningWrites();
     }
 
     @Override
     public void masterPeriodEnded(long masterPeriod, String reason) {
-        gates.steppedDown(masterPeriod);
+        replyGates.onSteppedDown(masterPeriod);
         replicas.endAll("the master stepped down: " + reason);
-        waits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
+        replicaWaits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
         data.keyWaits().failAll();
     }
 
@@ -152,23 +154,23 @@ final class RoleEffects implements ShardRole.Effects {
     public void beforeEpoch(long epoch) throws IOException {
         data.recovery().missingWrites().beforeBecomingMaster();
         if (data.recovery().missingWrites().any()) {
-            psyncReplicas.end(HAS_OTHER_DATA);
-            replicas.endAll(HAS_OTHER_DATA);
+            psyncReplicas.endStream(MISSING_WRITE_REASON);
+            replicas.endAll(MISSING_WRITE_REASON);
         }
-        standalone.remember(epoch, null);
+        standaloneRole.saveRole(epoch, null);
     }
 
     @Override
-    public void betweenSnapshots(Runnable change) {
+    public void runBetweenSnapshots(Runnable change) {
         data.snapshots().exclusively(change::run);
     }
 
     @Override
     public void epochBegan() {
         replicas.beginEpoch();
-        checks.epochBegan();
+        servingChecks.restartGracePeriod();
         boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
-        if (wasLogEdited && isFirstEpoch && data.recovery().file().isAppendOnly()) {
+        if (wasAofEdited && isFirstEpoch && data.recovery().file().isAppendOnly()) {
             data.rewriter().requestNew();
         }
         if (data.recovery().missingWrites().any()) {
@@ -183,17 +185,17 @@ final class RoleEffects implements ShardRole.Effects {
     public void becameMaster() {
         lastMaster = null;
         data.keyWaits().resumeAll();
-        failoverPause.end();
+        failoverPause.onMasterKnown();
     }
 
     @Override
     public void stopFollowing() {
-        links.stop();
+        masterLinks.stop();
     }
 
     @Override
     public void masterAssigned(Master target) {
-        if (lastMaster == null || !lastMaster.isAt(target)) {
+        if (lastMaster == null || !lastMaster.hasSameAddress(target)) {
             disconnectClients();
         }
     }
@@ -209,35 +211,35 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public boolean tryKeepLink(Master target) {
         lastMaster = target;
-        var link = links.current();
-        return link != null && link.suits(target);
+        var link = masterLinks.currentLink();
+        return link != null && link.isReusableFor(target);
     }
 
     @Override
     public void startFollowing(Master target) throws IOException {
-        links.stop();
-        standalone.remember(masterState.epoch(), target);
+        masterLinks.stop();
+        standaloneRole.saveRole(masterState.epoch(), target);
         data.state().restrict(ServingState.REPLICA);
-        data.state().master(target.host() + ":" + target.port());
-        var opened = links.open(target);
-        checks.checkStaleness();
-        holdCommandsWithoutMaster();
+        data.state().setMasterAddress(target.host() + ":" + target.port());
+        var opened = masterLinks.open(target);
+        servingChecks.checkStaleness();
+        pauseWhileMasterUnknown();
         opened.start();
     }
 
     /// Holds commands back while this node does not know which node is the master, and lets them continue when it
     /// does.
-    void holdCommandsWithoutMaster() {
+    void pauseWhileMasterUnknown() {
         if (masterState.isMaster()) {
             return; // a pause may still be in progress
         }
         boolean isUnknown = data.state().isClusterEnabled()
-                ? ShardAssignment.isMasterUnknown(data.state().slots(), identity, self)
-                : links.current() == null;
+                ? ShardAssignment.isMasterUnknown(data.state().slotMap(), identity, ownAddress)
+                : masterLinks.currentLink() == null;
         if (isUnknown) {
             failoverPause.begin();
         } else {
-            failoverPause.end();
+            failoverPause.onMasterKnown();
         }
     }
 }

@@ -32,50 +32,51 @@ final class SentinelRequests {
     private static final long PAUSE_MS_MAX = 10_000;
 
     private final ShardRole role;
-    private final RoleChanges changes;
+    private final RoleChanges roleChanges;
     private final NodeIdentity identity;
     private final LocalData data;
-    private final ReplyGates gates;
+    private final ReplyGates replyGates;
     private final Lease lease;
-    private final StatusReporter status;
+    private final StatusReporter statusReporter;
     private final HandOver handOver;
     private final Failover failover;
     private volatile @Nullable Long electedAtNs;
 
     SentinelRequests(
             ShardRole role,
-            RoleChanges changes,
+            RoleChanges roleChanges,
             NodeIdentity identity,
             LocalData data,
-            ReplyGates gates,
+            ReplyGates replyGates,
             Lease lease,
-            StatusReporter status,
+            StatusReporter statusReporter,
             HandOver handOver,
             Failover failover) {
         this.role = role;
-        this.changes = changes;
+        this.roleChanges = roleChanges;
         this.identity = identity;
         this.data = data;
-        this.gates = gates;
+        this.replyGates = replyGates;
         this.lease = lease;
-        this.status = status;
+        this.statusReporter = statusReporter;
         this.handOver = handOver;
         this.failover = failover;
     }
 
-    PromiseReply promise(PromiseRequest request) throws IOException {
+    PromiseReply promiseEpoch(PromiseRequest request) throws IOException {
         synchronized (role) {
-            var reply = role.promise(request).toBuilder();
-            if (!EpochTables.otherShard(data.journal().epochs(), identity.shardId())
+            var reply = role.promiseEpoch(request).toBuilder();
+            if (!EpochTables.foreignShardOfLastEpoch(data.journal().epochs(), identity.shardId())
                     .isEmpty()) {
                 reply.setFilePosition(Position.getDefaultInstance()).clearKeys(); // the data is that of a former shard
             } else {
-                changes.filePosition().ifPresent(reply::setFilePosition);
+                roleChanges.filePosition().ifPresent(reply::setFilePosition);
             }
-            return reply.setReplicaPriority(status.priority())
-                    .setStrict(gates.agreement().replicas() > 0)
-                    .setMasterSilenceMs(lease.silenceMs())
-                    .setLease(LeaseRequest.newBuilder().setFromNs(data.time().nowNs()))
+            return reply.setReplicaPriority(statusReporter.effectivePriority())
+                    .setStrict(replyGates.strictAgreement().configuredReplicaCount() > 0)
+                    .setMasterSilenceMs(lease.sinceLastMessageMs())
+                    .setLease(LeaseRequest.newBuilder()
+                            .setFromNs(data.monotonicClock().nowNs()))
                     .build();
         }
     }
@@ -83,13 +84,13 @@ final class SentinelRequests {
     LeadReply becomeMaster(LeadRequest request) throws IOException {
         synchronized (role) {
             if (request.hasLeaseTerms()) {
-                gates.writeLease().terms(request.getLeaseTerms());
+                replyGates.writeLease().applyTerms(request.getLeaseTerms());
             }
             var reply = role.becomeMaster(request);
             if (reply.getPromoted()) {
-                electedAtNs = data.time().nowNs();
+                electedAtNs = data.monotonicClock().nowNs();
                 if (request.hasLease()) {
-                    leaseGranted(request.getLease());
+                    onLeaseGranted(request.getLease());
                 }
             }
             return reply;
@@ -99,16 +100,16 @@ final class SentinelRequests {
     /// Whether this node is the master because of an election that has ended less than this time ago.
     boolean wasElectedWithin(long ns) {
         var atNs = electedAtNs;
-        return role.isMaster() && atNs != null && data.time().nowNs() - atNs < ns;
+        return role.isMaster() && atNs != null && data.monotonicClock().nowNs() - atNs < ns;
     }
 
-    void leaseTerms(LeaseTerms terms) {
-        gates.leaseTerms(terms);
+    void applyLeaseTerms(LeaseTerms terms) {
+        replyGates.applyLeaseTerms(terms);
     }
 
-    void leaseGranted(LeaseRequest request) {
+    void onLeaseGranted(LeaseRequest request) {
         if (role.isMaster()) {
-            gates.leaseGranted(request);
+            replyGates.onLeaseGranted(request);
         }
     }
 
@@ -117,36 +118,36 @@ final class SentinelRequests {
             if (!request.getForNewNode()) {
                 return role.follow(request);
             }
-            if (!identity.isNew() || data.state().isClusterEnabled()) {
+            if (!identity.startedWithoutShard() || data.state().isClusterEnabled()) {
                 return FollowReply.newBuilder()
                         .setReason("it is not a new node, and may belong to another master. If not, send it REPLICAOF")
                         .build();
             }
-            role.followAssigned(Master.at(request.getMasterHost(), request.getMasterPort()));
+            role.followAssigned(Master.atAddress(request.getMasterHost(), request.getMasterPort()));
             return FollowReply.newBuilder().setFollowing(true).build();
         }
     }
 
-    AgreeReply agree(AgreeRequest request) {
+    AgreeReply handleAgreeRequest(AgreeRequest request) {
         synchronized (role) {
-            var reply = role.agree(request);
-            gates.strictGate().release();
+            var reply = role.agreeOnVoters(request);
+            replyGates.strictGate().releaseSafeReplies();
             return reply;
         }
     }
 
-    PauseReply pause(PauseRequest request) {
+    PauseReply pauseWrites(PauseRequest request) {
         synchronized (role) {
-            var refusal = refusePause(request);
+            var refusal = pauseRefusalReason(request);
             if (refusal != null) {
                 return PauseReply.newBuilder()
                         .setReason(refusal)
                         .setPosition(data.position())
                         .build();
             }
-            long endNs = data.time().nowNs() + TimeUnit.MILLISECONDS.toNanos(request.getMilliseconds());
+            long endNs = data.monotonicClock().nowNs() + TimeUnit.MILLISECONDS.toNanos(request.getMilliseconds());
             boolean isPaused = handOver.pauseWrites(
-                    request.getMilliseconds(), () -> data.time().nowNs() - endNs > 0);
+                    request.getMilliseconds(), () -> data.monotonicClock().nowNs() - endNs > 0);
             return PauseReply.newBuilder()
                     .setPaused(isPaused)
                     .setReason(isPaused ? "" : "a slow command has not ended")
@@ -155,11 +156,11 @@ final class SentinelRequests {
         }
     }
 
-    private @Nullable String refusePause(PauseRequest request) {
+    private @Nullable String pauseRefusalReason(PauseRequest request) {
         if (Integer.toUnsignedLong(request.getMilliseconds()) > PAUSE_MS_MAX) {
             return "a pause may last at most " + PAUSE_MS_MAX + " ms";
         }
-        if (!role.isMaster(request.getEpoch())) {
+        if (!role.isMasterInEpoch(request.getEpoch())) {
             return role.isMaster()
                     ? "this node is the master in epoch " + role.masterEpoch()
                     : "this node is not the master";

@@ -15,110 +15,110 @@ import java.util.function.Supplier;
 /// data. Safe for any thread.
 final class ServingChecks {
     /// The default of `min-replicas-max-lag`.
-    private static final int LAG_SECONDS_MAX = 10;
+    private static final int DEFAULT_LAG_SECONDS_MAX = 10;
 
     /// How old a replica's data may be and still count as current. This is longer than a failover, during which
     /// replicas have no master.
-    private static final long AGE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long DATA_AGE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     /// How long a master in strict mode still runs commands, and holds back their replies, while replicas are missing.
     /// After that it refuses commands. The replicas of a new master connect within this time.
     private static final long MISSING_REPLICAS_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// The same if the replicas are connected, but the sentinels have not made them voters yet.
-    private static final long JOIN_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long MISSING_VOTERS_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     /// A replica that is silent for this long has lost its connection, because replicas answer a heartbeat every
     /// second.
-    private static final long SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long REPLICA_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
     private final CurrentRole role;
     private final LocalData data;
     private final ConnectedReplicas replicas;
     private final Supplier<ReplicationConfig> config;
-    private final ReplyGates gates;
-    private final DataLossPolicy dataLoss;
+    private final ReplyGates replyGates;
+    private final DataLossPolicy dataLossPolicy;
 
     /// When the data here was last known to be up to date; the time of the start if it never was.
-    private volatile long currentAtNs;
+    private volatile long lastUpToDateNs;
 
-    private volatile boolean wasCurrent;
+    private volatile boolean wasEverUpToDate;
 
     /// The last time that a master in strict mode had both enough replicas and its own append-only file. After a
     /// full resynchronization, the file must be rewritten first.
-    private volatile long connectedAtNs;
+    private volatile long enoughReplicasAtNs;
 
     /// The last time that enough of these replicas were also voters.
-    private volatile long completeAtNs;
+    private volatile long enoughVotersAtNs;
 
     ServingChecks(
             CurrentRole role,
             LocalData data,
             ConnectedReplicas replicas,
             Supplier<ReplicationConfig> config,
-            ReplyGates gates,
-            DataLossPolicy dataLoss) {
+            ReplyGates replyGates,
+            DataLossPolicy dataLossPolicy) {
         this.role = role;
         this.data = data;
         this.replicas = replicas;
         this.config = config;
-        this.gates = gates;
-        this.dataLoss = dataLoss;
-        this.currentAtNs = data.time().nowNs();
+        this.replyGates = replyGates;
+        this.dataLossPolicy = dataLossPolicy;
+        this.lastUpToDateNs = data.monotonicClock().nowNs();
     }
 
     private long nowNs() {
-        return data.time().nowNs();
+        return data.monotonicClock().nowNs();
     }
 
     /// Restarts the grace period in which a new master's replicas can connect.
-    void epochBegan() {
-        connectedAtNs = nowNs();
-        completeAtNs = connectedAtNs;
+    void restartGracePeriod() {
+        enoughReplicasAtNs = nowNs();
+        enoughVotersAtNs = enoughReplicasAtNs;
     }
 
     void run() {
         if (role.hasAllData()) {
-            currentAtNs = nowNs();
-            wasCurrent = true;
+            lastUpToDateNs = nowNs();
+            wasEverUpToDate = true;
         }
-        apply();
+        updateRestrictions();
     }
 
     /// Applies the current configuration.
-    void apply() {
-        checkReplicas();
+    void updateRestrictions() {
+        checkMinReplicas();
         checkQuorum();
         checkStaleness();
     }
 
     void checkStaleness() {
         var link = role.masterLink();
-        setIf(
+        setRestriction(
                 ServingState.STALE,
                 !role.isMaster()
-                        && (!config.get().servesStaleData() || dataLoss.refusesReads())
-                        && (link == null || link.link() != FeedReceiver.Link.CONNECTED));
+                        && (!config.get().servesStaleData() || dataLossPolicy.refusesReads())
+                        && (link == null || link.linkState() != FeedReceiver.Link.CONNECTED));
     }
 
-    private void checkReplicas() {
+    private void checkMinReplicas() {
         var settings = config.get();
         boolean areFew = settings.replicasToWriteMin() > 0
                 && settings.lagSecondsMax() > 0
                 && replicas.countInSync(settings.lagSecondsMax(), nowNs()) < settings.replicasToWriteMin();
-        setIf(ServingState.FEW_REPLICAS, role.isMaster() && (areFew || lacksReplicasWithRoom()));
+        setRestriction(ServingState.TOO_FEW_REPLICAS, role.isMaster() && (areFew || lacksReplicasWithFreeDisk()));
     }
 
     /// In strict mode, a write that too few replicas can store would hold back all later replies, also those to reads.
-    private boolean lacksReplicasWithRoom() {
-        var settings = gates.strictConfig();
+    private boolean lacksReplicasWithFreeDisk() {
+        var settings = replyGates.strictConfig();
         return settings.requiresDiskDurability()
                 && replicas.isAnyDiskFull()
-                && replicas.nodesWithRoom() < settings.requiredReplicas();
+                && replicas.countNodesWithFreeDisk() < settings.requiredReplicas();
     }
 
     private void checkQuorum() {
-        var settings = gates.strictConfig();
+        var settings = replyGates.strictConfig();
         long nowNs = nowNs();
         boolean isSavedHere = settings.durability() == Durability.MEMORY
                 || data.journal().file().hasFile();
@@ -126,48 +126,51 @@ final class ServingChecks {
         var quorum = replicas.quorum();
         if (needsNone
                 || (isSavedHere
-                        && quorum.answeringReplicas(nowNs - SILENCE_NS_MAX, settings) >= settings.requiredReplicas())) {
-            connectedAtNs = nowNs;
+                        && quorum.countAnsweringReplicas(nowNs - REPLICA_TIMEOUT_NS, settings)
+                                >= settings.requiredReplicas())) {
+            enoughReplicasAtNs = nowNs;
         }
         if (needsNone
                 || (isSavedHere
-                        && quorum.answeringVoters(nowNs - SILENCE_NS_MAX, settings) >= settings.requiredReplicas())) {
-            completeAtNs = nowNs;
+                        && quorum.countAnsweringVoters(nowNs - REPLICA_TIMEOUT_NS, settings)
+                                >= settings.requiredReplicas())) {
+            enoughVotersAtNs = nowNs;
         }
-        setIf(
+        setRestriction(
                 ServingState.NO_QUORUM,
-                nowNs - connectedAtNs > MISSING_REPLICAS_NS_MAX || nowNs - completeAtNs > JOIN_NS_MAX);
+                nowNs - enoughReplicasAtNs > MISSING_REPLICAS_NS_MAX
+                        || nowNs - enoughVotersAtNs > MISSING_VOTERS_NS_MAX);
     }
 
-    private void setIf(int restriction, boolean isRestricted) {
+    private void setRestriction(int restriction, boolean isRestricted) {
         var state = data.state();
         if (isRestricted && !state.is(restriction)) {
             state.restrict(restriction);
         } else if (!isRestricted && state.is(restriction)) {
-            state.lift(restriction);
+            state.liftRestrictions(restriction);
         }
     }
 
     /// Number of replicas that have all data and have answered recently.
     int replicasInSync() {
         var settings = config.get();
-        int seconds = settings.lagSecondsMax() > 0 ? settings.lagSecondsMax() : LAG_SECONDS_MAX;
+        int seconds = settings.lagSecondsMax() > 0 ? settings.lagSecondsMax() : DEFAULT_LAG_SECONDS_MAX;
         return replicas.countInSync(seconds, nowNs());
     }
 
     /// Whether this node's data has been up to date at any time since the node started.
-    boolean wasCurrent() {
-        return wasCurrent;
+    boolean wasEverUpToDate() {
+        return wasEverUpToDate;
     }
 
     /// The time since this node was last the master or linked to its master, or else since its start.
     long linkDownMs() {
-        return role.hasAllData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - currentAtNs));
+        return role.hasAllData() ? 0 : Math.max(0, TimeUnit.NANOSECONDS.toMillis(nowNs() - lastUpToDateNs));
     }
 
     /// Whether this node's data was up to date within the last ten seconds.
-    boolean wasCurrentLately() {
-        return wasCurrent && nowNs() - currentAtNs <= AGE_NS_MAX;
+    boolean wasRecentlyUpToDate() {
+        return wasEverUpToDate && nowNs() - lastUpToDateNs <= DATA_AGE_NS_MAX;
     }
 
     /// Whether replies can be sent in strict mode, for INFO.
@@ -178,7 +181,7 @@ final class ServingChecks {
         if (data.state().is(ServingState.NO_QUORUM)) {
             return "too_few_replicas";
         }
-        boolean lacksVoters = connectedAtNs - completeAtNs > MISSING_REPLICAS_NS_MAX;
-        return gates.agreement().isReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
+        boolean lacksVoters = enoughReplicasAtNs - enoughVotersAtNs > MISSING_REPLICAS_NS_MAX;
+        return replyGates.strictAgreement().isReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
     }
 }

@@ -69,18 +69,18 @@ public final class ShardMember implements AutoCloseable {
     private final MasterState masterState = new MasterState();
     private final ConnectedReplicas replicas = new ConnectedReplicas();
     private final PsyncReplicas psyncReplicas;
-    private final ReplicaWaits waits;
-    private final StandaloneRole standalone;
-    private final ReplyGates gates;
-    private final MasterLinks links;
+    private final ReplicaWaits replicaWaits;
+    private final StandaloneRole standaloneRole;
+    private final ReplyGates replyGates;
+    private final MasterLinks masterLinks;
     private final CurrentRole currentRole;
-    private final ServingChecks checks;
-    private final RoleChanges changes;
-    private final ReplicaAdmission admission;
-    private final StatusReporter status;
+    private final ServingChecks servingChecks;
+    private final RoleChanges roleChanges;
+    private final ReplicaAdmission replicaAdmission;
+    private final StatusReporter statusReporter;
     private final Failover failover;
     private final TakeOver takeOver;
-    private final SentinelRequests requests;
+    private final SentinelRequests sentinelRequests;
 
     /// @param tls encrypts links to Redis servers if `tls-replication` is on
     /// @param hasSentinels whether any sentinel monitors this node, or the cluster map lists it
@@ -103,21 +103,21 @@ public final class ShardMember implements AutoCloseable {
         this.config = config;
         this.sentinels = sentinels;
         var state = data.state();
-        var self = Master.node(identity.nodeId(), address.host(), address.peerPort());
-        standalone = new StandaloneRole(identity, data, config, directory, disk);
-        BooleanSupplier isMonitored = () -> standalone.hasSentinels() || hasSentinels.getAsBoolean();
+        var self = Master.ofNode(identity.nodeId(), address.host(), address.peerPort());
+        standaloneRole = new StandaloneRole(identity, data, config, directory, disk);
+        BooleanSupplier isMonitored = () -> standaloneRole.hasSentinels() || hasSentinels.getAsBoolean();
 
         // The replicas, and the clients that wait for them.
         psyncReplicas = new PsyncReplicas(replicas, data, config, random);
-        waits = new ReplicaWaits(replicas, psyncReplicas, data);
-        gates = new ReplyGates(data, identity, replicas, sentinels, isMonitored);
-        replicas.onAcknowledgement(gates);
-        replicas.onAcknowledgement(waits);
+        replicaWaits = new ReplicaWaits(replicas, psyncReplicas, data);
+        replyGates = new ReplyGates(data, identity, replicas, sentinels, isMonitored);
+        replicas.addAckListener(replyGates);
+        replicas.addAckListener(replicaWaits);
 
         // The link to the master.
-        var lease = new Lease(data.time());
+        var lease = new Lease(data.monotonicClock());
         var dataLoss = new DataLossPolicy(
-                data, config, isMonitored, () -> gates.strictConfig().isStrict());
+                data, config, isMonitored, () -> replyGates.strictConfig().isStrict());
         var redisMasters = new RedisMasters(
                 data,
                 identity,
@@ -127,16 +127,16 @@ public final class ShardMember implements AutoCloseable {
                 disk,
                 random,
                 replicas,
-                standalone::isMonitoredReplica,
+                standaloneRole::isMonitoredReplica,
                 this::replaceLink);
-        links = new MasterLinks(data, identity, self, peers, config, redisMasters, lease, dataLoss);
-        data.journal().file().addDurableListener(position -> links.onDurable());
+        masterLinks = new MasterLinks(data, identity, self, peers, config, redisMasters, lease, dataLoss);
+        data.journal().file().addDurableListener(position -> masterLinks.onDurable());
 
         // The role.
         var pause = new FailoverPause(state, data.pauses(), timer);
-        var lostWrites = new LostWritesCheck(data, identity, pause);
-        currentRole = new CurrentRole(masterState, links, standalone, data);
-        checks = new ServingChecks(currentRole, data, replicas, config, gates, dataLoss);
+        var lostWritesCheck = new LostWritesCheck(data, identity, pause);
+        currentRole = new CurrentRole(masterState, masterLinks, standaloneRole, data);
+        servingChecks = new ServingChecks(currentRole, data, replicas, config, replyGates, dataLoss);
         var effects = new RoleEffects(
                 masterState,
                 identity,
@@ -144,25 +144,37 @@ public final class ShardMember implements AutoCloseable {
                 data,
                 replicas,
                 psyncReplicas,
-                waits,
-                gates,
+                replicaWaits,
+                replyGates,
                 pause,
-                links,
-                checks,
-                standalone,
-                lostWrites,
+                masterLinks,
+                servingChecks,
+                standaloneRole,
+                lostWritesCheck,
                 sessions,
                 isMonitored);
-        var agreement = gates.agreement();
+        var agreement = replyGates.strictAgreement();
         var role = new ShardRole(effects, masterState, identity, self, data.journal(), state, agreement, lease, random);
         var assignment = new ShardAssignment(role, effects);
-        replicas.quorum().voters(nodeId -> assignment.isVoter(state.slots(), nodeId) && agreement.isCounted(nodeId));
+        replicas.quorum()
+                .setVoterRule(
+                        nodeId -> assignment.isVoter(state.slotMap(), nodeId) && agreement.countsAcksFrom(nodeId));
 
         // What changes the role.
-        changes = new RoleChanges(
-                role, assignment, effects, identity, data, links, standalone, gates, lostWrites, hasSentinels);
-        admission = new ReplicaAdmission(role, changes, currentRole, identity, self, data, replicas, hasSentinels);
-        status = new StatusReporter(
+        roleChanges = new RoleChanges(
+                role,
+                assignment,
+                effects,
+                identity,
+                data,
+                masterLinks,
+                standaloneRole,
+                replyGates,
+                lostWritesCheck,
+                hasSentinels);
+        replicaAdmission =
+                new ReplicaAdmission(role, roleChanges, currentRole, identity, self, data, replicas, hasSentinels);
+        statusReporter = new StatusReporter(
                 identity,
                 address,
                 data,
@@ -170,125 +182,144 @@ public final class ShardMember implements AutoCloseable {
                 masterState,
                 currentRole,
                 effects,
-                gates,
-                checks,
-                lostWrites,
-                admission);
-        var handOver = new HandOver(data, replicas, gates.strictGate(), pause);
-        failover = new Failover(role, identity, self, data, replicas, links, gates.strictGate(), handOver, peers);
+                replyGates,
+                servingChecks,
+                lostWritesCheck,
+                replicaAdmission);
+        var handOver = new HandOver(data, replicas, replyGates.strictGate(), pause);
+        failover = new Failover(
+                role, identity, self, data, replicas, masterLinks, replyGates.strictGate(), handOver, peers);
         takeOver = new TakeOver(role, currentRole, data, hasSentinels);
-        requests = new SentinelRequests(role, changes, identity, data, gates, lease, status, handOver, failover);
+        sentinelRequests = new SentinelRequests(
+                role, roleChanges, identity, data, replyGates, lease, statusReporter, handOver, failover);
     }
 
     private void replaceLink(MasterLink former, Master found) {
-        changes.replaceLink(former, found);
+        roleChanges.replaceLink(former, found);
     }
 
     /// Creates REPLICAOF, WAIT, PSYNC, CLUSTER RESET and the other commands of replication.
     ///
     /// @param onReplicaOf called with the master that REPLICAOF named
     /// @param control null outside a cluster
-    /// @param deleteOldCopies see [ResetCommands]
-    public List<Family> commands(
+    /// @param deleteLeftoverKeys see [ResetCommands]
+    public List<Family> createCommands(
             Consumer<Optional<HostAndPort>> onReplicaOf,
             @Nullable ControlLink control,
-            Function<String, @Nullable String> deleteOldCopies) {
+            Function<String, @Nullable String> deleteLeftoverKeys) {
         return List.of(
                 new SyncCommands(psyncReplicas, data, masterState, currentRole::hasAllData),
-                new ResetCommands(changes, masterState, data, control, deleteOldCopies),
-                new ReplicationCommands(currentRole, changes, failover, data, replicas, waits, sentinels, onReplicaOf));
+                new ResetCommands(roleChanges, masterState, data, control, deleteLeftoverKeys),
+                new ReplicationCommands(
+                        currentRole, roleChanges, failover, data, replicas, replicaWaits, sentinels, onReplicaOf));
     }
 
     /// Creates the gRPC services for sentinels and for replicas.
     ///
-    /// @param maps applies a cluster map that was part of a request; returns when it is in use
+    /// @param applyClusterMap applies a cluster map that was part of a request; returns when it is in use
     /// @param slots null outside a cluster
     /// @param control null outside a cluster
-    public List<BindableService> services(
-            Consumer<ClusterMap> maps, @Nullable SlotOwnership slots, @Nullable ControlLink control) {
+    public List<BindableService> createGrpcServices(
+            Consumer<ClusterMap> applyClusterMap, @Nullable SlotOwnership slots, @Nullable ControlLink control) {
         return List.of(
-                new ShardService(requests, takeOver, status, data.state(), maps, sentinels, slots, control),
-                new ReplicationGrpcService(admission, replicas, config, data.time()));
+                new ShardService(
+                        sentinelRequests,
+                        takeOver,
+                        statusReporter,
+                        data.state(),
+                        applyClusterMap,
+                        sentinels,
+                        slots,
+                        control),
+                new ReplicationGrpcService(replicaAdmission, replicas, config, data.monotonicClock()));
     }
 
     /// Creates the section `# Replication` of INFO.
     public InfoSection infoSection(Supplier<JournalConfig> journalConfig) {
         return new ReplicationSection(
-                currentRole, identity, data, replicas, failover, checks, gates.strictGate(), config, journalConfig);
+                currentRole,
+                identity,
+                data,
+                replicas,
+                failover,
+                servingChecks,
+                replyGates.strictGate(),
+                config,
+                journalConfig);
     }
 
     /// Creates the way on which published messages reach the clients of replicas outside a cluster.
-    public ReplicaBroadcast broadcast() {
+    public ReplicaBroadcast createReplicaBroadcast() {
         return new ReplicaBroadcast(replicas, psyncReplicas);
     }
 
     /// Decides when replies may be sent to clients.
-    public ReplyGate gate() {
-        return gates.leaseGate();
+    public ReplyGate replyGate() {
+        return replyGates.leaseGate();
     }
 
     /// Sets the listener for messages that are published on the master of this node.
     public void onPublication(Consumer<Publication> listener) {
-        links.onPublication(listener);
+        masterLinks.onPublication(listener);
     }
 
     /// Sets the listener for changes of the role outside a cluster. It must not wait, and may ask its argument for the
     /// present master at any time.
     public void onRoleSaved(Consumer<Supplier<Optional<HostAndPort>>> listener) {
-        standalone.onRole(() -> listener.accept(standalone::master));
+        standaloneRole.onRoleSaved(() -> listener.accept(standaloneRole::savedMaster));
     }
 
     /// Called after CONFIG REWRITE, so that the next start does not take the new `replicaof` for an operator's change.
     /// Does not take the monitor of the role, because a change of the role may wait for the caller's transaction.
     ///
     /// @param isOverridden whether `replicaof` was set outside the rewritten file
-    public void configurationRewritten(boolean isOverridden) throws IOException {
-        standalone.rememberRewrite(isOverridden);
+    public void onConfigRewritten(boolean isOverridden) throws IOException {
+        standaloneRole.onConfigRewritten(isOverridden);
     }
 
     /// Sets whether this node acknowledges writes only while it has a write lease.
-    public void requireLease(boolean isRequired) {
-        gates.writeLease().enable(isRequired);
+    public void setLeaseRequired(boolean isRequired) {
+        replyGates.writeLease().setEnabled(isRequired);
     }
 
     /// Applies the settings of strict mode.
-    public void configure(StrictConfig next) {
-        gates.strictGate().configure(next);
+    public void configureStrictMode(StrictConfig next) {
+        replyGates.strictGate().configure(next);
     }
 
     /// Refuses writes if too few replicas keep up, and stale reads if the master is lost, according to the current
     /// configuration. A master that is still loading has no role yet, so it leaves that to its first [#tick].
     public void applyServingLimits() {
-        if (!standalone.isStartingAsMaster()) {
-            checks.apply();
+        if (!standaloneRole.isStartingAsMaster()) {
+            servingChecks.updateRestrictions();
         }
     }
 
     /// Called before clients can connect and ask for the role.
-    public void prepare() throws IOException {
+    public void prepareInitialRole() throws IOException {
         if (!data.state().isClusterEnabled()) {
-            standalone.prepare();
+            standaloneRole.prepareInitialRole();
         }
     }
 
     /// Sets the first role: see [RoleChanges#start].
     public void start(@Nullable AofLoadResult loaded) throws IOException {
-        changes.start(loaded);
+        roleChanges.start(loaded);
     }
 
     /// Follows the master that the map names, if that is another node. The map alone never makes this node the
     /// master.
-    public void mapChanged(SlotMap map) {
-        changes.mapChanged(map);
+    public void onMapChanged(SlotMap map) {
+        roleChanges.onMapChanged(map);
     }
 
     /// Called about ten times a second while there is work.
     public void tick() {
         try {
-            gates.leaseGate().tick();
-            psyncReplicas.tick(currentRole.upstream() != null);
-            checks.run();
-            changes.tick();
+            replyGates.leaseGate().releaseOrDropHeldReplies();
+            psyncReplicas.tick(currentRole.upstreamChain() != null);
+            servingChecks.run();
+            roleChanges.tick();
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "Cannot update the replication state, trying again", e);
         }
@@ -299,8 +330,8 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Whether clients are told that this node is a master. As in Redis, that is also so while it loads its data.
-    public boolean isShownAsMaster() {
-        return currentRole.isShownAsMaster();
+    public boolean isReportedAsMaster() {
+        return currentRole.isReportedAsMaster();
     }
 
     /// Whether this node is connected to the master with this id, and has a copy of its data.
@@ -310,13 +341,14 @@ public final class ShardMember implements AutoCloseable {
 
     /// Whether clients get current data here, at most ten seconds old: on the master, and on a replica that is or
     /// was recently connected to it.
-    public boolean isCurrent() {
-        return currentRole.hasAllData() || (links.isCaughtUp() && checks.wasCurrentLately());
+    public boolean hasRecentData() {
+        return currentRole.hasAllData() || (masterLinks.isCaughtUp() && servingChecks.wasRecentlyUpToDate());
     }
 
-    /// Whether the journal up to a position would survive a crash of this node: see [ReplyGates#isSafe(long)].
-    public boolean isSafe(long position) {
-        return gates.isSafe(position);
+    /// Whether the journal up to a position would survive a crash of this node: see
+    /// [ReplyGates#isCrashSafe(long)].
+    public boolean isCrashSafe(long position) {
+        return replyGates.isCrashSafe(position);
     }
 
     public String nodeId() {
@@ -330,11 +362,11 @@ public final class ShardMember implements AutoCloseable {
 
     /// Number of replicas that have all data and have answered recently.
     public int replicasInSync() {
-        return checks.replicasInSync();
+        return servingChecks.replicasInSync();
     }
 
     /// The number that `min-replicas-to-write` asks for.
-    public int replicasToWrite() {
+    public int minReplicasToWrite() {
         return config.get().replicasToWriteMin();
     }
 
@@ -347,7 +379,7 @@ public final class ShardMember implements AutoCloseable {
     }
 
     StrictConfig strictConfig() {
-        return gates.strictConfig();
+        return replyGates.strictConfig();
     }
 
     /// The last epoch in which this node was the master; 0 for none.
@@ -355,16 +387,16 @@ public final class ShardMember implements AutoCloseable {
         return masterState.epoch();
     }
 
-    SentinelRequests requests() {
-        return requests;
+    SentinelRequests sentinelRequests() {
+        return sentinelRequests;
     }
 
     CurrentRole currentRole() {
         return currentRole;
     }
 
-    ServingChecks checks() {
-        return checks;
+    ServingChecks servingChecks() {
+        return servingChecks;
     }
 
     Failover failover() {
@@ -377,9 +409,9 @@ public final class ShardMember implements AutoCloseable {
 
     @Override
     public void close() {
-        changes.close();
+        roleChanges.close();
         replicas.endAll("the node stops");
         psyncReplicas.close();
-        links.close();
+        masterLinks.close();
     }
 }

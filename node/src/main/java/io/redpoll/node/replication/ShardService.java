@@ -47,35 +47,35 @@ import org.jspecify.annotations.Nullable;
 final class ShardService extends ShardGrpc.ShardImplBase {
     private static final Logger LOG = Logger.getLogger(ShardService.class.getName());
 
-    private final SentinelRequests requests;
+    private final SentinelRequests sentinelRequests;
     private final TakeOver takeOver;
     private final StatusReporter statusReporter;
     private final ServingState state;
-    private final Consumer<ClusterMap> maps;
+    private final Consumer<ClusterMap> applyClusterMap;
     private final WatchingSentinels sentinels;
-    private final @Nullable SlotOwnership slots;
-    private final @Nullable ControlLink control;
+    private final @Nullable SlotOwnership slotOwnership;
+    private final @Nullable ControlLink controlLink;
 
-    /// @param maps applies a cluster map that was part of a request; returns when it is in use
-    /// @param slots null outside a cluster
-    /// @param control null outside a cluster
+    /// @param applyClusterMap applies a cluster map that was part of a request; returns when it is in use
+    /// @param slotOwnership null outside a cluster
+    /// @param controlLink null outside a cluster
     ShardService(
-            SentinelRequests requests,
+            SentinelRequests sentinelRequests,
             TakeOver takeOver,
             StatusReporter statusReporter,
             ServingState state,
-            Consumer<ClusterMap> maps,
+            Consumer<ClusterMap> applyClusterMap,
             WatchingSentinels sentinels,
-            @Nullable SlotOwnership slots,
-            @Nullable ControlLink control) {
-        this.requests = requests;
+            @Nullable SlotOwnership slotOwnership,
+            @Nullable ControlLink controlLink) {
+        this.sentinelRequests = sentinelRequests;
         this.takeOver = takeOver;
         this.statusReporter = statusReporter;
         this.state = state;
-        this.maps = maps;
+        this.applyClusterMap = applyClusterMap;
         this.sentinels = sentinels;
-        this.slots = slots;
-        this.control = control;
+        this.slotOwnership = slotOwnership;
+        this.controlLink = controlLink;
     }
 
     @Override
@@ -87,16 +87,16 @@ final class ShardService extends ShardGrpc.ShardImplBase {
             reply.onError(Status.PERMISSION_DENIED.withDescription(refusal).asRuntimeException());
             return;
         }
-        answer(reply, () -> {
+        sendReply(reply, () -> {
             var status = statusReporter.detailedStatus();
-            if (control != null) {
-                var self = control.self();
+            if (controlLink != null) {
+                var self = controlLink.self();
                 status.setTlsPort(self.getTlsPort())
                         .setBusPort(self.getBusPort())
-                        .setSentinelError(control.refusal());
+                        .setSentinelError(controlLink.connectionRefusal());
             }
             if (request.getWithMap()) {
-                var map = state.slots().map();
+                var map = state.slotMap().clusterMap();
                 status.setMap(
                         user.hasRight(Right.FAILOVER)
                                 ? map
@@ -117,9 +117,9 @@ final class ShardService extends ShardGrpc.ShardImplBase {
             public void onNext(StatusRequest request) {
                 var refusal = user.permissionError(Right.FAILOVER);
                 if (refusal == null) {
-                    sentinels.heard(stream, request);
+                    sentinels.recordHeartbeat(stream, request);
                     if (request.hasLeaseTerms()) {
-                        requests.leaseTerms(request.getLeaseTerms());
+                        sentinelRequests.applyLeaseTerms(request.getLeaseTerms());
                     }
                 }
                 if (call.isReady()) { // otherwise the caller has many unread replies
@@ -145,55 +145,55 @@ final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void reportHandOver(HandOverReply outcome, StreamObserver<HandOverReported> reply) {
-        sentinels.handedOver(outcome);
-        answer(reply, HandOverReported::getDefaultInstance);
+        sentinels.onHandOverOutcome(outcome);
+        sendReply(reply, HandOverReported::getDefaultInstance);
     }
 
     @Override
     public void grantLease(LeaseRequest request, StreamObserver<LeaseGranted> reply) {
-        requests.leaseGranted(request);
-        answer(reply, LeaseGranted::getDefaultInstance);
+        sentinelRequests.onLeaseGranted(request);
+        sendReply(reply, LeaseGranted::getDefaultInstance);
     }
 
     @Override
     public void endLease(EndLeaseRequest request, StreamObserver<LeaseEnded> reply) {
-        if (control == null) { // SENTINEL REMOVE says nothing about the lease of a cluster
-            requests.leaseTerms(LeaseTerms.getDefaultInstance());
+        if (controlLink == null) { // SENTINEL REMOVE says nothing about the lease of a cluster
+            sentinelRequests.applyLeaseTerms(LeaseTerms.getDefaultInstance());
         }
-        answer(reply, LeaseEnded::getDefaultInstance);
+        sendReply(reply, LeaseEnded::getDefaultInstance);
     }
 
     @Override
     public void promise(PromiseRequest request, StreamObserver<PromiseReply> reply) {
-        answerForShard(request.getShardId(), reply, () -> requests.promise(request));
+        sendReplyForShard(request.getShardId(), reply, () -> sentinelRequests.promiseEpoch(request));
     }
 
     @Override
     public void lead(LeadRequest request, StreamObserver<LeadReply> reply) {
         var withoutMap = request.toBuilder().clearMap().build();
         if (ParsedSize.of(withoutMap) > ParsedSize.RETAINED_BYTES_MAX) {
-            answer(reply, LeadReply.newBuilder().setReason("the request is too large")::build);
+            sendReply(reply, LeadReply.newBuilder().setReason("the request is too large")::build);
             return;
         }
         if (request.hasMap()) {
-            maps.accept(request.getMap());
+            applyClusterMap.accept(request.getMap());
         }
-        answer(reply, () -> requests.becomeMaster(request));
+        sendReply(reply, () -> sentinelRequests.becomeMaster(request));
     }
 
     @Override
     public void takeOver(TakeOverRequest request, StreamObserver<LeadReply> reply) {
-        answer(reply, () -> takeOver.run(request));
+        sendReply(reply, () -> takeOver.run(request));
     }
 
     @Override
     public void follow(FollowRequest request, StreamObserver<FollowReply> reply) {
-        answerForShard(
+        sendReplyForShard(
                 request.getShardId(),
                 reply,
                 () -> HostAndPort.isValid(request.getMasterHost(), request.getMasterPort())
                                 && (request.getMasterId().isEmpty() || Ids.isValid(request.getMasterId()))
-                        ? requests.follow(request)
+                        ? sentinelRequests.follow(request)
                         : FollowReply.newBuilder()
                                 .setReason("the address or the ID is invalid")
                                 .build());
@@ -201,12 +201,12 @@ final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void pause(PauseRequest request, StreamObserver<PauseReply> reply) {
-        answer(reply, () -> requests.pause(request));
+        sendReply(reply, () -> sentinelRequests.pauseWrites(request));
     }
 
     @Override
     public void agree(AgreeRequest request, StreamObserver<AgreeReply> reply) {
-        answer(reply, () -> requests.agree(request));
+        sendReply(reply, () -> sentinelRequests.handleAgreeRequest(request));
     }
 
     @Override
@@ -216,13 +216,13 @@ final class ShardService extends ShardGrpc.ShardImplBase {
                     Status.INVALID_ARGUMENT.withDescription("Invalid slot").asRuntimeException());
             return;
         }
-        answer(
+        sendReply(
                 reply,
-                () -> slots == null
+                () -> slotOwnership == null
                         ? ProposalReply.newBuilder()
                                 .setReason("this node is in no cluster")
                                 .build()
-                        : slots.giveIfOwner(request.getSlot(), request.getTargetId()));
+                        : slotOwnership.giveSlotIfOwner(request.getSlot(), request.getTargetId()));
     }
 
     private interface Answer<R> {
@@ -230,24 +230,24 @@ final class ShardService extends ShardGrpc.ShardImplBase {
     }
 
     /// A request without a shard id comes from `sentinel monitor`, which would compete with the node's cluster.
-    private <R> void answerForShard(String shardId, StreamObserver<R> to, Answer<R> answer) {
-        if (control != null && shardId.isEmpty()) {
-            to.onError(Status.FAILED_PRECONDITION
+    private <R> void sendReplyForShard(String shardId, StreamObserver<R> observer, Answer<R> answer) {
+        if (controlLink != null && shardId.isEmpty()) {
+            observer.onError(Status.FAILED_PRECONDITION
                     .withDescription("this node is in cluster mode")
                     .asRuntimeException());
         } else {
-            answer(to, answer);
+            sendReply(observer, answer);
         }
     }
 
-    private static <R> void answer(StreamObserver<R> to, Answer<R> answer) {
+    private static <R> void sendReply(StreamObserver<R> observer, Answer<R> answer) {
         try {
             var reply = answer.get();
-            to.onNext(reply);
-            to.onCompleted();
+            observer.onNext(reply);
+            observer.onCompleted();
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.SEVERE, "A request from a sentinel failed", e);
-            to.onError(Status.INTERNAL.withDescription(ErrorText.of(e)).asRuntimeException());
+            observer.onError(Status.INTERNAL.withDescription(ErrorText.of(e)).asRuntimeException());
         }
     }
 }

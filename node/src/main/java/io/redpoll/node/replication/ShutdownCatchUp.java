@@ -18,8 +18,8 @@ public final class ShutdownCatchUp {
     private final ShardMember member;
     private final Pauses pauses;
     private final IntSupplier timeoutSeconds;
-    private boolean waiting;
-    private boolean aborted;
+    private boolean isWaiting;
+    private boolean isAborted;
 
     /// @param timeoutSeconds `shutdown-timeout`; 0 to not wait
     public ShutdownCatchUp(ShardMember member, Pauses pauses, IntSupplier timeoutSeconds) {
@@ -31,28 +31,29 @@ public final class ShutdownCatchUp {
     /// Pauses writes, and waits until every replica has received all of them or `shutdown-timeout` is over.
     ///
     /// @return false if the wait was aborted; then writes continue
-    public synchronized boolean await() throws InterruptedException {
-        aborted = false;
-        if (timeoutSeconds.getAsInt() == 0 || !isAnyLagging()) {
+    public synchronized boolean awaitReplicas() throws InterruptedException {
+        isAborted = false;
+        if (timeoutSeconds.getAsInt() == 0 || !isAnyReplicaLagging()) {
             return true;
         }
-        long deadlineNs = member.data().time().nowNs() + TimeUnit.SECONDS.toNanos(timeoutSeconds.getAsInt());
-        var paused = pause().thenRun(() -> member.replicas()
-                .quorum()
-                .askForAcknowledgements(member.data().time().nowNs()));
+        long deadlineNs = member.data().monotonicClock().nowNs() + TimeUnit.SECONDS.toNanos(timeoutSeconds.getAsInt());
+        var paused = pauseWrites()
+                .thenRun(() -> member.replicas()
+                        .quorum()
+                        .askForAcknowledgements(member.data().monotonicClock().nowNs()));
         LOG.log(Level.INFO, "Waiting for replicas before shutting down.");
-        waiting = true;
+        isWaiting = true;
         try {
-            while (!aborted
-                    && (!paused.isDone() || isAnyLagging())
-                    && member.data().time().nowNs() - deadlineNs < 0) {
+            while (!isAborted
+                    && (!paused.isDone() || isAnyReplicaLagging())
+                    && member.data().monotonicClock().nowNs() - deadlineNs < 0) {
                 wait(POLL_MS);
             }
         } finally {
-            waiting = false;
+            isWaiting = false;
         }
-        if (aborted) {
-            resume();
+        if (isAborted) {
+            resumeWrites();
             LOG.log(Level.WARNING, "Shutdown manually aborted.");
             return false;
         }
@@ -60,12 +61,12 @@ public final class ShutdownCatchUp {
         return true;
     }
 
-    /// Ends [#await()] early.
+    /// Ends [#awaitReplicas()] early.
     ///
     /// @return whether it was in progress
     public synchronized boolean abort() {
-        boolean ends = waiting;
-        aborted |= ends;
+        boolean ends = isWaiting;
+        isAborted |= ends;
         notifyAll();
         return ends;
     }
@@ -73,21 +74,23 @@ public final class ShutdownCatchUp {
     /// Pauses writes.
     ///
     /// @return completes when no write is in progress; never, if a script does not end
-    public CompletableFuture<Void> pause() {
-        pauses.begin(ServingState.ENDING);
+    public CompletableFuture<Void> pauseWrites() {
+        pauses.begin(ServingState.SHUTTING_DOWN);
         return CompletableFuture.runAsync(
-                member.data()::awaitWrites, Thread.ofPlatform().name("pausing").daemon()::start);
+                member.data()::awaitRunningWrites,
+                Thread.ofPlatform().name("pausing").daemon()::start);
     }
 
     /// Lets writes continue, because the process does not end after all.
-    public void resume() {
-        pauses.end(ServingState.ENDING);
+    public void resumeWrites() {
+        pauses.end(ServingState.SHUTTING_DOWN);
     }
 
-    private boolean isAnyLagging() {
+    private boolean isAnyReplicaLagging() {
         long end = member.data().journal().end();
         return member.isMaster()
-                && member.replicas().all().stream().anyMatch(replica -> replica.isOnline() && replica.received() < end);
+                && member.replicas().all().stream()
+                        .anyMatch(replica -> replica.isOnline() && replica.receivedPosition() < end);
     }
 
     private void logLag() {
@@ -95,12 +98,12 @@ public final class ShutdownCatchUp {
         int inSync = 0;
         var replicas = member.replicas().all();
         for (var replica : replicas) {
-            if (replica.received() >= end) {
+            if (replica.receivedPosition() >= end) {
                 inSync++;
                 continue;
             }
             LOG.log(Level.WARNING, "Lagging replica {0} reported offset {1} behind master.", new Object[] {
-                replica.host() + ":" + replica.port(), Long.toString(end - replica.received())
+                replica.host() + ":" + replica.port(), Long.toString(end - replica.receivedPosition())
             });
         }
         LOG.log(Level.INFO, "{0} of {1} replicas are in sync when shutting down.", new Object[] {

@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
 /// Safe for any thread.
 public final class ShutdownFailover {
     private static final Logger LOG = Logger.getLogger(ShutdownFailover.class.getName());
-    private static final long ANSWER_SECONDS = 5;
-    private static final long RETRY_MS = 500;
+    private static final long REPLY_TIMEOUT_SECONDS = 5;
+    private static final long RETRY_DELAY_MS = 500;
     private static final long POLL_MS = 10;
 
     /// How long after an election the replicas may need to connect.
-    private static final long CONNECT_NS = TimeUnit.SECONDS.toNanos(2);
+    private static final long REPLICA_CONNECT_GRACE_NS = TimeUnit.SECONDS.toNanos(2);
 
     private final ShardMember member;
-    private final @Nullable ControlLink control;
+    private final @Nullable ControlLink controlLink;
     private final WatchingSentinels sentinels;
     private final IntSupplier timeoutSeconds;
-    private boolean running;
-    private boolean aborted;
+    private boolean isRunning;
+    private boolean isAborted;
 
     public enum Outcome {
         /// Another node is the master.
@@ -45,35 +45,35 @@ public final class ShutdownFailover {
         ABORTED
     }
 
-    /// @param control null without a cluster
+    /// @param controlLink null without a cluster
     /// @param timeoutSeconds `shutdown-timeout`; 0 for a single attempt
     public ShutdownFailover(
             ShardMember member,
-            @Nullable ControlLink control,
+            @Nullable ControlLink controlLink,
             WatchingSentinels sentinels,
             IntSupplier timeoutSeconds) {
         this.member = member;
-        this.control = control;
+        this.controlLink = controlLink;
         this.sentinels = sentinels;
         this.timeoutSeconds = timeoutSeconds;
     }
 
     /// Blocks until there is a result.
     ///
-    /// @param once whether to give up after the first refusal
-    public Outcome run(boolean once) throws InterruptedException {
+    /// @param isSingleAttempt whether to give up after the first refusal
+    public Outcome run(boolean isSingleAttempt) throws InterruptedException {
         if (!member.isMaster()) {
             return Outcome.NOT_DONE;
         }
-        long deadlineNs = nowNs() + TimeUnit.SECONDS.toNanos(once ? 0 : timeoutSeconds.getAsInt());
+        long deadlineNs = nowNs() + TimeUnit.SECONDS.toNanos(isSingleAttempt ? 0 : timeoutSeconds.getAsInt());
         begin();
         if (!awaitFirstReplica(deadlineNs) || !hasReplicas()) {
-            return end(false);
+            return finishWithOutcome(false);
         }
         var lastWarning = "";
         boolean isDone;
         do {
-            var reply = ask(member, control, sentinels);
+            var reply = requestHandOver(member, controlLink, sentinels);
             isDone = reply.getDone();
             if (isDone) {
                 LOG.log(Level.INFO, "Failover before shutdown is complete: the new master is {0}", reply.getMaster());
@@ -81,18 +81,18 @@ public final class ShutdownFailover {
                 lastWarning = reply.getReason();
                 LOG.log(Level.WARNING, "Failover before shutdown failed: {0}", lastWarning);
             }
-        } while (!isDone && awaitReplica(member.data().journal().end(), deadlineNs));
-        return end(isDone);
+        } while (!isDone && awaitReplicaCatchUp(member.data().journal().end(), deadlineNs));
+        return finishWithOutcome(isDone);
     }
 
     private synchronized void begin() {
-        running = true;
-        aborted = false;
+        isRunning = true;
+        isAborted = false;
     }
 
-    private synchronized Outcome end(boolean isDone) {
-        running = false;
-        if (aborted) {
+    private synchronized Outcome finishWithOutcome(boolean isDone) {
+        isRunning = false;
+        if (isAborted) {
             LOG.log(Level.WARNING, "Shutdown manually aborted.");
             return Outcome.ABORTED;
         }
@@ -103,9 +103,9 @@ public final class ShutdownFailover {
     ///
     /// @return whether it runs
     public synchronized boolean abort() {
-        aborted |= running;
+        isAborted |= isRunning;
         notifyAll();
-        return running;
+        return isRunning;
     }
 
     /// Waits for a replica if this node was just elected. Otherwise the writes since then would be lost.
@@ -115,44 +115,44 @@ public final class ShutdownFailover {
         if (isReplicaExpected(deadlineNs)) {
             LOG.log(Level.INFO, "Waiting for a replica to connect before shutting down.");
         }
-        while (!aborted && isReplicaExpected(deadlineNs)) {
+        while (!isAborted && isReplicaExpected(deadlineNs)) {
             wait(POLL_MS);
         }
-        return !aborted;
+        return !isAborted;
     }
 
     private boolean isReplicaExpected(long deadlineNs) {
         return nowNs() - deadlineNs < 0
-                && member.requests().wasElectedWithin(CONNECT_NS)
+                && member.sentinelRequests().wasElectedWithin(REPLICA_CONNECT_GRACE_NS)
                 && !member.replicas().isAnyNodeOnline()
-                && (control == null ? !sentinels.isEmpty() : hasReplicas());
+                && (controlLink == null ? !sentinels.isEmpty() : hasReplicas());
     }
 
     private boolean hasReplicas() {
-        if (control == null) {
+        if (controlLink == null) {
             return member.replicas().isAnyNodeOnline() && !sentinels.isEmpty();
         }
-        var slots = member.data().state().slots();
-        var shard = slots.shardOfNode(slots.self());
+        var slots = member.data().state().slotMap();
+        var shard = slots.shardOfNode(slots.ownNodeId());
         return shard != null && shard.getReplicasCount() > 0;
     }
 
     /// Asks the sentinels once to replace this master.
-    static HandOverReply ask(ShardMember member, @Nullable ControlLink control, WatchingSentinels sentinels)
+    static HandOverReply requestHandOver(ShardMember member, @Nullable ControlLink control, WatchingSentinels sentinels)
             throws InterruptedException {
         var request = HandOverRequest.newBuilder()
-                .setNodeId(member.data().state().slots().self())
+                .setNodeId(member.data().state().slotMap().ownNodeId())
                 .setGoal(HandOverGoal.TO_GO)
                 .build();
         try {
             return control == null
-                    ? sentinels.handOver(ANSWER_SECONDS, TimeUnit.SECONDS)
-                    : control.handOver(request).get(ANSWER_SECONDS, TimeUnit.SECONDS);
+                    ? sentinels.requestHandOver(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    : control.handOver(request).get(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             return HandOverReply.newBuilder().setReason(ErrorText.of(e)).build();
         } catch (TimeoutException e) {
             return HandOverReply.newBuilder()
-                    .setReason("no sentinel answers within " + ANSWER_SECONDS + " s")
+                    .setReason("no sentinel answers within " + REPLY_TIMEOUT_SECONDS + " s")
                     .build();
         }
     }
@@ -160,20 +160,20 @@ public final class ShutdownFailover {
     /// Waits until a replica has the journal up to a position.
     ///
     /// @return whether the sentinels should be asked again
-    private synchronized boolean awaitReplica(long position, long deadlineNs) throws InterruptedException {
-        while (!aborted
+    private synchronized boolean awaitReplicaCatchUp(long position, long deadlineNs) throws InterruptedException {
+        while (!isAborted
                 && nowNs() - deadlineNs < 0
                 && member.isMaster()
                 && member.replicas().isAnyNodeOnline()) {
-            wait(RETRY_MS);
-            if (member.replicas().isAnyNodeAt(position)) {
-                return !aborted;
+            wait(RETRY_DELAY_MS);
+            if (member.replicas().hasAnyNodeReceived(position)) {
+                return !isAborted;
             }
         }
         return false;
     }
 
     private long nowNs() {
-        return member.data().time().nowNs();
+        return member.data().monotonicClock().nowNs();
     }
 }

@@ -30,16 +30,16 @@ final class StandaloneRole {
     private final Path directory;
     private final Disk disk;
 
-    /// `replicaof` as it was at the start, unless [#rememberRewrite] has replaced it.
-    private String configured = "";
+    /// `replicaof` as it was at the start, unless [#onConfigRewritten] has replaced it.
+    private String configuredReplicaOf = "";
 
     /// `replicaof` as CONFIG REWRITE has last written it; before that, as it was at the start.
-    private String rewritten = "";
+    private String rewrittenReplicaOf = "";
 
-    private volatile @Nullable LastRole last;
+    private volatile @Nullable LastRole savedRole;
     private volatile @Nullable Master expectedMaster;
     private volatile boolean isStartingAsMaster;
-    private Runnable onRole = () -> {};
+    private Runnable roleSavedListener = () -> {};
 
     StandaloneRole(
             NodeIdentity identity, LocalData data, Supplier<ReplicationConfig> config, Path directory, Disk disk) {
@@ -50,9 +50,9 @@ final class StandaloneRole {
         this.disk = disk;
     }
 
-    /// Finds the role that [#resume] will take, so that clients can be told while the data loads.
-    void prepare() throws IOException {
-        expectedMaster = firstMaster(LastRole.read(directory, disk), configuredMaster());
+    /// Finds the role that [#restoreRole] will take, so that clients can be told while the data loads.
+    void prepareInitialRole() throws IOException {
+        expectedMaster = initialMaster(LastRole.read(directory, disk), replicaOfSetting());
         isStartingAsMaster = expectedMaster == null;
     }
 
@@ -71,29 +71,29 @@ final class StandaloneRole {
     /// Becomes a replica or the master as before the restart, or as the configuration says.
     ///
     /// @param loaded what was found on disk; null without an append-only file
-    void resume(ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult loaded, StrictConfig strict)
+    void restoreRole(ShardRole role, ShardRole.Effects effects, @Nullable AofLoadResult loaded, StrictConfig strict)
             throws IOException {
         LastRole last;
         Master master;
         synchronized (this) {
             last = LastRole.read(directory, disk);
-            this.last = last;
-            configured = configuredMaster();
-            rewritten = configured;
-            master = firstMaster(last, configured);
+            this.savedRole = last;
+            configuredReplicaOf = replicaOfSetting();
+            rewrittenReplicaOf = configuredReplicaOf;
+            master = initialMaster(last, configuredReplicaOf);
         }
         role.restoreMasterEpoch(last == null ? 0 : last.masterEpoch());
         if (master != null) {
             role.follow(master);
-        } else if (last != null && last.following() != null) {
-            role.becomeMaster(role.nextEpoch(), role.ownCoordinator());
+        } else if (last != null && last.followedMaster() != null) {
+            role.becomeMaster(role.nextEpoch(), role.newOwnCoordinatorName());
         } else {
             startAsMaster(role, effects, loaded, strict);
         }
         isStartingAsMaster = false;
     }
 
-    private String configuredMaster() {
+    private String replicaOfSetting() {
         return config.get()
                 .master()
                 .map(master -> master.host() + " " + master.port())
@@ -102,14 +102,15 @@ final class StandaloneRole {
 
     /// The master to follow: the remembered master, or the configured one if `replicaof` has changed since; null
     /// if this node must become the master.
-    private @Nullable Master firstMaster(@Nullable LastRole last, String configured) {
+    private @Nullable Master initialMaster(@Nullable LastRole last, String configured) {
         if (last != null
-                && (last.configured().equals(configured) || last.rewritten().equals(configured))) {
-            return last.following();
+                && (last.configuredReplicaOf().equals(configured)
+                        || last.rewrittenReplicaOf().equals(configured))) {
+            return last.followedMaster();
         }
         return config.get()
                 .master()
-                .map(master -> Master.at(master.host(), master.port()))
+                .map(master -> Master.atAddress(master.host(), master.port()))
                 .orElse(null);
     }
 
@@ -145,7 +146,7 @@ final class StandaloneRole {
         if (loaded != null && loaded.isEdited()) {
             epoch = Math.max(epoch, loaded.lastEpoch() + 1);
         }
-        var coordinator = role.ownCoordinator();
+        var coordinator = role.newOwnCoordinatorName();
         // A file with a later epoch is a copy from another node, as after a restore into an empty directory.
         boolean isFromSnapshot = loaded == null
                 ? hasSentinels() || !data.journal().epochs().starts().isEmpty()
@@ -153,7 +154,7 @@ final class StandaloneRole {
         epoch = Math.max(epoch, data.journal().epochs().epoch());
         boolean isMemoryLost = strict.usesMemoryDurability() && (loaded == null || !loaded.isEdited());
         if (isFromSnapshot || isOld || isMemoryLost) {
-            coordinator += EpochTables.FROM_SNAPSHOT;
+            coordinator += EpochTables.FROM_SNAPSHOT_SUFFIX;
         }
         role.becomeMaster(epoch, coordinator);
     }
@@ -183,13 +184,13 @@ final class StandaloneRole {
 
     /// Whether sentinels have watched this node, even if they do not reach it now. Any thread may ask.
     boolean hasSentinels() {
-        var saved = last;
+        var saved = savedRole;
         return saved != null && saved.hasSentinels();
     }
 
     /// Whether sentinels watch this node, and another node of its shard has written its last epoch. Any thread may ask.
     boolean isMonitoredReplica() {
-        var saved = last;
+        var saved = savedRole;
         return saved != null
                 && saved.hasSentinels()
                 && saved.masterEpoch() != data.journal().epochs().epoch()
@@ -197,53 +198,62 @@ final class StandaloneRole {
     }
 
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
-    synchronized void remember(long masterEpoch, @Nullable Master following) throws IOException {
-        save(new LastRole(masterEpoch, following, configured, rewritten, hasSentinels()));
+    synchronized void saveRole(long masterEpoch, @Nullable Master following) throws IOException {
+        saveIfChanged(new LastRole(masterEpoch, following, configuredReplicaOf, rewrittenReplicaOf, hasSentinels()));
         expectedMaster = following;
         if (!data.state().isClusterEnabled()) {
-            onRole.run();
+            roleSavedListener.run();
         }
     }
 
     /// Remembers whether sentinels watch this node.
-    synchronized void rememberSentinels(boolean isMonitored) throws IOException {
-        var saved = last;
+    synchronized void saveHasSentinels(boolean isMonitored) throws IOException {
+        var saved = savedRole;
         if (saved != null && saved.hasSentinels() != isMonitored) {
-            save(new LastRole(
-                    saved.masterEpoch(), saved.following(), saved.configured(), saved.rewritten(), isMonitored));
+            saveIfChanged(new LastRole(
+                    saved.masterEpoch(),
+                    saved.followedMaster(),
+                    saved.configuredReplicaOf(),
+                    saved.rewrittenReplicaOf(),
+                    isMonitored));
         }
     }
 
     /// Remembers the value that CONFIG REWRITE has just written. Any thread may call this.
     ///
     /// @param isOverridden whether the next start may still get the value that this one had
-    synchronized void rememberRewrite(boolean isOverridden) throws IOException {
-        rewritten = configuredMaster();
+    synchronized void onConfigRewritten(boolean isOverridden) throws IOException {
+        rewrittenReplicaOf = replicaOfSetting();
         // A tool may restore the former file, which must not undo a decision of the sentinels.
         if (!isOverridden && !hasSentinels()) {
-            configured = rewritten;
+            configuredReplicaOf = rewrittenReplicaOf;
         }
-        var saved = last;
+        var saved = savedRole;
         if (saved != null) {
-            save(new LastRole(saved.masterEpoch(), saved.following(), configured, rewritten, saved.hasSentinels()));
+            saveIfChanged(new LastRole(
+                    saved.masterEpoch(),
+                    saved.followedMaster(),
+                    configuredReplicaOf,
+                    rewrittenReplicaOf,
+                    saved.hasSentinels()));
         }
     }
 
-    synchronized void onRole(Runnable listener) {
-        onRole = listener;
+    synchronized void onRoleSaved(Runnable listener) {
+        roleSavedListener = listener;
     }
 
     /// The master of the saved role. Any thread may ask.
-    Optional<HostAndPort> master() {
-        return Optional.ofNullable(last)
-                .map(LastRole::following)
+    Optional<HostAndPort> savedMaster() {
+        return Optional.ofNullable(savedRole)
+                .map(LastRole::followedMaster)
                 .map(master -> new HostAndPort(master.host(), master.port()));
     }
 
-    private void save(LastRole next) throws IOException {
-        if (!data.state().isClusterEnabled() && !next.equals(last)) {
+    private void saveIfChanged(LastRole next) throws IOException {
+        if (!data.state().isClusterEnabled() && !next.equals(savedRole)) {
             next.save(directory, disk);
-            last = next;
+            savedRole = next;
         }
     }
 }

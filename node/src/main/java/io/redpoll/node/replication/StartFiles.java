@@ -12,26 +12,31 @@ import org.jspecify.annotations.Nullable;
 /// What the files from which a node has started count for in an election.
 ///
 /// @param areComplete whether they have all writes that this node had on disk, so that it has caught up
-/// @param end how far files reach that are not complete; null if that is unknown
+/// @param incompleteFilesEnd how far files reach that are not complete; null if that is unknown
 /// @param journalEnd the end of the journal after the load
-/// @param generation the generation of the journal at that time, which changes whenever the data is replaced
+/// @param journalGeneration the generation of the journal at that time, which changes whenever the data is replaced
 /// @param shardId the node's shard at that time
-record StartFiles(boolean areComplete, @Nullable Position end, Position journalEnd, long generation, String shardId) {
+record StartFiles(
+        boolean areComplete,
+        @Nullable Position incompleteFilesEnd,
+        Position journalEnd,
+        long journalGeneration,
+        String shardId) {
     static final StartFiles NONE = new StartFiles(false, null, Position.getDefaultInstance(), 0, "");
 
     /// @param loaded null without an append-only file
     static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, NodeIdentity identity, StrictConfig strict) {
-        boolean isSound = loaded != null
+        boolean isIntact = loaded != null
                 && !data.recovery().missingWrites().hasSkippedInLoad()
-                && EpochTables.isComplete(loaded, identity.shardId());
-        boolean areComplete = loaded != null && isSound && !loaded.isOutdated() && !strict.usesMemoryDurability();
+                && EpochTables.isCompleteShardData(loaded, identity.shardId());
+        boolean areComplete = loaded != null && isIntact && !loaded.isOutdated() && !strict.usesMemoryDurability();
         Position end;
         if (loaded == null || (loaded.isEdited() && loaded.lastEpoch() == 0)) {
             end = endOfRdbFile(data, identity);
         } else if (loaded.isEdited()) {
             end = endOfEditedLog(loaded, identity, strict);
         } else {
-            end = isSound && !areComplete ? data.endOfWrites() : null;
+            end = isIntact && !areComplete ? data.endOfWrites() : null;
         }
         return new StartFiles(
                 areComplete, end, data.position(), data.journal().file().resetGeneration(), identity.shardId());
@@ -40,7 +45,7 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
     private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
         var saved = data.recovery().savedPosition();
         return saved != null
-                        && EpochTables.otherShard(saved.epochs(), identity.shardId())
+                        && EpochTables.foreignShardOfLastEpoch(saved.epochs(), identity.shardId())
                                 .isEmpty()
                 ? EpochTables.endOfWrites(saved.epochs(), saved.offset())
                 : null;
@@ -58,12 +63,12 @@ record StartFiles(boolean areComplete, @Nullable Position end, Position journalE
         return Position.newBuilder().setEpoch(epoch).setOffset(offset).build();
     }
 
-    /// [#end()], as long as the node has the data of these files and is in the same shard.
+    /// [#incompleteFilesEnd()], as long as the node has the data of these files and is in the same shard.
     Optional<Position> endIfUnchanged(LocalData data, NodeIdentity identity) {
         boolean isUnchanged = data.position().equals(journalEnd)
-                && data.journal().file().resetGeneration() == generation
+                && data.journal().file().resetGeneration() == journalGeneration
                 && identity.shardId().equals(shardId)
                 && !data.recovery().missingWrites().any();
-        return isUnchanged ? Optional.ofNullable(end) : Optional.empty();
+        return isUnchanged ? Optional.ofNullable(incompleteFilesEnd) : Optional.empty();
     }
 }

@@ -13,69 +13,70 @@ import java.util.function.Supplier;
 /// Describes this node to sentinels and tools. Safe for any thread, and takes no lock of the role.
 final class StatusReporter {
     private final NodeIdentity identity;
-    private final ShardMember.Address self;
+    private final ShardMember.Address ownAddress;
     private final LocalData data;
     private final Supplier<ReplicationConfig> config;
     private final MasterState masterState;
     private final CurrentRole currentRole;
     private final RoleEffects effects;
-    private final ReplyGates gates;
-    private final ServingChecks checks;
-    private final LostWritesCheck lostWrites;
+    private final ReplyGates replyGates;
+    private final ServingChecks servingChecks;
+    private final LostWritesCheck lostWritesCheck;
     private final ReplicaAdmission admission;
 
     StatusReporter(
             NodeIdentity identity,
-            ShardMember.Address self,
+            ShardMember.Address ownAddress,
             LocalData data,
             Supplier<ReplicationConfig> config,
             MasterState masterState,
             CurrentRole currentRole,
             RoleEffects effects,
-            ReplyGates gates,
-            ServingChecks checks,
-            LostWritesCheck lostWrites,
+            ReplyGates replyGates,
+            ServingChecks servingChecks,
+            LostWritesCheck lostWritesCheck,
             ReplicaAdmission admission) {
         this.identity = identity;
-        this.self = self;
+        this.ownAddress = ownAddress;
         this.data = data;
         this.config = config;
         this.masterState = masterState;
         this.currentRole = currentRole;
         this.effects = effects;
-        this.gates = gates;
-        this.checks = checks;
-        this.lostWrites = lostWrites;
+        this.replyGates = replyGates;
+        this.servingChecks = servingChecks;
+        this.lostWritesCheck = lostWritesCheck;
         this.admission = admission;
     }
 
     /// The status with the number of keys and other details, for the call `Status`.
     StatusReply.Builder detailedStatus() {
-        var status = status().setKeys(data.keys())
+        var status = basicStatus()
+                .setKeys(data.keyCount())
                 .setUndoneBytes(data.recovery().reloader().undoneBytes())
                 .setUndoneFile(data.recovery().reloader().undoneFile())
-                .setCutOff(data.state().is(ServingState.CUT_OFF))
+                .setCutOff(data.state().is(ServingState.LEASE_EXPIRED))
                 .setLinkError(currentRole.linkError());
         if (currentRole.awaitsElection()) {
-            status.addAllRefusedReplicas(admission.refused()).setLinkDownMs(checks.linkDownMs());
+            status.addAllRefusedReplicas(admission.refusedReplicas()).setLinkDownMs(servingChecks.linkDownMs());
         }
         return status;
     }
 
     /// The status that sentinels get in reply to each heartbeat.
     StatusReply.Builder heartbeatStatus() {
-        return status().setLinkDownMs(checks.linkDownMs());
+        return basicStatus().setLinkDownMs(servingChecks.linkDownMs());
     }
 
     /// The status without the number of keys, which takes longer to count.
-    private StatusReply.Builder status() {
+    private StatusReply.Builder basicStatus() {
         boolean isMaster = masterState.isMaster();
         var link = currentRole.masterLink();
         var directives = config.get();
-        var agreement = gates.agreement();
+        var agreement = replyGates.strictAgreement();
         return StatusReply.newBuilder()
-                .setReplicaPriority(priority())
-                .setStrict(agreement.replicas() > 0)
+                .setReplicaPriority(effectivePriority())
+                .setStrict(agreement.configuredReplicaCount() > 0)
                 .setUnannounced(!directives.isAnnounced())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
@@ -84,21 +85,22 @@ final class StatusReporter {
                 .setPosition(data.position())
                 .setDurableOffset(data.journal().file().durable())
                 .setMasterId(link == null ? ownIdIfLastMaster() : link.master().id())
-                .setHost(self.host())
-                .setPort(self.port())
-                .setPeerPort(self.peerPort())
+                .setHost(ownAddress.host())
+                .setPort(ownAddress.port())
+                .setPeerPort(ownAddress.peerPort())
                 .setCaughtUp(effects.isCaughtUp())
-                .setNewerReplica(lostWrites.newerReplica())
+                .setNewerReplica(lostWritesCheck.newerReplicaId())
                 .setInFullSync(effects.isInFullSync())
                 .setClusterEnabled(data.state().isClusterEnabled())
-                .setLinkUp(link != null && link.link() == FeedReceiver.Link.CONNECTED)
-                .setStrictReplicas(isMaster ? agreement.replicas() : 0)
+                .setLinkUp(link != null && link.linkState() == FeedReceiver.Link.CONNECTED)
+                .setStrictReplicas(isMaster ? agreement.configuredReplicaCount() : 0)
                 .setStrictWaiting(isMaster && !agreement.isReached())
-                .setVotersVersion(agreement.version())
-                .setLeaseMs(gates.writeLease().durationMs())
+                .setVotersVersion(agreement.votersVersion())
+                .setLeaseMs(replyGates.writeLease().durationMs())
                 .setValidityFactor(directives.validityFactor())
-                .setMissedMaster(
-                        !checks.wasCurrent() && !currentRole.hasAllData() && (link == null || !link.hasMasterData()));
+                .setMissedMaster(!servingChecks.wasEverUpToDate()
+                        && !currentRole.hasAllData()
+                        && (link == null || !link.hasMasterData()));
     }
 
     /// Returns this node's id if it [waits for an election][CurrentRole#awaitsElection()], and has promised no
@@ -108,7 +110,7 @@ final class StatusReporter {
     }
 
     /// `replica-priority` as the sentinels see it: a node with a full disk is their last choice.
-    int priority() {
+    int effectivePriority() {
         int configured = config.get().priority();
         return configured != 0 && data.state().is(ServingState.DISK_FULL) ? Integer.MAX_VALUE : configured;
     }

@@ -36,11 +36,11 @@ final class TakeOver {
             if (hasBegun && role.isMaster()) {
                 return LeadReply.newBuilder().setPromoted(true).build();
             }
-            var refusal = refusalOf(request);
+            var refusal = refusalReason(request);
             if (refusal != null) {
                 return LeadReply.newBuilder().setReason(refusal).build();
             }
-            var promise = role.promise(PromiseRequest.newBuilder()
+            var promise = role.promiseEpoch(PromiseRequest.newBuilder()
                     .setEpoch(request.getEpoch())
                     .setCoordinator(request.getCoordinator())
                     .build());
@@ -56,12 +56,12 @@ final class TakeOver {
         }
     }
 
-    private @Nullable String refusalOf(TakeOverRequest request) {
+    private @Nullable String refusalReason(TakeOverRequest request) {
         if (data.state().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             return "sentinels choose the master of this node";
         }
-        if (data.state().is(ServingState.ENDING)) {
-            return ShardRole.ENDING;
+        if (data.state().is(ServingState.SHUTTING_DOWN)) {
+            return ShardRole.SHUTTING_DOWN_REASON;
         }
         if (!currentRole.isSyncedWith(request.getMasterId())
                 || Long.compareUnsigned(data.journal().end(), request.getOffset()) < 0) {

@@ -22,10 +22,10 @@ import org.jspecify.annotations.Nullable;
 /// them; without a cluster, a node knows them only from these requests. Safe for any thread.
 public final class WatchingSentinels {
 
-    private static final long SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long SENTINEL_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// The maximum number of sentinels to remember. No real setup has more, so further ones would be an attack.
-    private static final int COUNT_MAX = 64;
+    private static final int SENTINELS_MAX = 64;
 
     private static final int HOST_LENGTH_MAX = 255;
 
@@ -37,7 +37,8 @@ public final class WatchingSentinels {
         private @Nullable StreamObserver<StatusReply> replies;
 
         /// Completed with the outcome of the hand-over that this sentinel was asked for.
-        private volatile CompletableFuture<HandOverReply> outcome = CompletableFuture.completedFuture(notConnected());
+        private volatile CompletableFuture<HandOverReply> handOverOutcome =
+                CompletableFuture.completedFuture(notConnectedReply());
 
         Stream(StreamObserver<StatusReply> replies) {
             this.replies = replies;
@@ -55,13 +56,15 @@ public final class WatchingSentinels {
 
         synchronized void end() {
             replies = null;
-            outcome.complete(notConnected());
+            handOverOutcome.complete(notConnectedReply());
         }
 
         private synchronized CompletableFuture<HandOverReply> askForHandOver() {
-            outcome = replies == null ? CompletableFuture.completedFuture(notConnected()) : new CompletableFuture<>();
+            handOverOutcome = replies == null
+                    ? CompletableFuture.completedFuture(notConnectedReply())
+                    : new CompletableFuture<>();
             send(StatusReply.newBuilder().setAsksForHandOver(true).build());
-            return outcome;
+            return handOverOutcome;
         }
     }
 
@@ -73,11 +76,11 @@ public final class WatchingSentinels {
     }
 
     /// Notes which sentinel asked for this node's state.
-    void heard(Stream stream, StatusRequest request) {
+    void recordHeartbeat(Stream stream, StatusRequest request) {
         var address = new HostAndPort(
                 request.getSentinel().getHost(), request.getSentinel().getPort());
         if (address.host().length() <= HOST_LENGTH_MAX
-                && (sentinels.size() < COUNT_MAX || sentinels.containsKey(address))) {
+                && (sentinels.size() < SENTINELS_MAX || sentinels.containsKey(address))) {
             sentinels.put(address, new Heard(stream, clock.nowNs()));
         }
     }
@@ -93,7 +96,7 @@ public final class WatchingSentinels {
     /// The streams of the sentinels, the most recently heard first.
     private List<Stream> activeStreams() {
         long now = clock.nowNs();
-        sentinels.values().removeIf(heard -> now - heard.atNs() > SILENCE_NS_MAX);
+        sentinels.values().removeIf(heard -> now - heard.atNs() > SENTINEL_TIMEOUT_NS);
         return sentinels.values().stream()
                 .sorted(Comparator.comparingLong(heard -> now - heard.atNs()))
                 .map(Heard::stream)
@@ -107,9 +110,10 @@ public final class WatchingSentinels {
     /// Asks one sentinel after the other to replace this master, until one has done it or refused.
     ///
     /// @throws TimeoutException if a sentinel has not answered in this time
-    HandOverReply handOver(long time, TimeUnit unit) throws InterruptedException, ExecutionException, TimeoutException {
-        long deadlineNs = clock.nowNs() + unit.toNanos(time);
-        var reply = notConnected();
+    HandOverReply requestHandOver(long timeout, TimeUnit unit)
+            throws InterruptedException, ExecutionException, TimeoutException {
+        long deadlineNs = clock.nowNs() + unit.toNanos(timeout);
+        var reply = notConnectedReply();
         for (var stream : activeStreams()) {
             reply = stream.askForHandOver().get(deadlineNs - clock.nowNs(), TimeUnit.NANOSECONDS);
             if (!reply.getNotLeading()) {
@@ -119,12 +123,12 @@ public final class WatchingSentinels {
         return reply;
     }
 
-    /// Called when a sentinel reports the outcome of [#handOver].
-    void handedOver(HandOverReply outcome) {
-        sentinels.values().forEach(heard -> heard.stream().outcome.complete(outcome));
+    /// Called when a sentinel reports the outcome of [#requestHandOver].
+    void onHandOverOutcome(HandOverReply outcome) {
+        sentinels.values().forEach(heard -> heard.stream().handOverOutcome.complete(outcome));
     }
 
-    private static HandOverReply notConnected() {
+    private static HandOverReply notConnectedReply() {
         return HandOverReply.newBuilder()
                 .setNotLeading(true)
                 .setReason("no sentinel is connected to this node")

@@ -15,47 +15,47 @@ import java.util.List;
 public final class EpochTables {
     /// Suffix of the coordinator's name if the master was restarted from an RDB file or an old append-only file:
     /// minutes or hours of its former journal may be missing, not just the writes that were not on disk yet.
-    public static final String FROM_SNAPSHOT = "/rdb";
+    public static final String FROM_SNAPSHOT_SUFFIX = "/rdb";
 
     /// Suffix of the coordinator's name in an epoch whose data comes from a Redis master.
-    public static final String FROM_REDIS = "/redis";
+    public static final String FROM_REDIS_SUFFIX = "/redis";
 
-    private static final String SHARD_ID = "[0-9a-f]{40}";
+    private static final String SHARD_ID_REGEX = "[0-9a-f]{40}";
 
     private EpochTables() {}
 
     /// Whether the history has an epoch that a master began at this position after restarting from an old file.
-    public static boolean isFromSnapshot(EpochTable history, long position) {
+    public static boolean isSnapshotRestartAt(EpochTable history, long position) {
         return history.starts().stream()
                 .anyMatch(start ->
-                        start.offset() == position && start.coordinator().endsWith(FROM_SNAPSHOT));
+                        start.offset() == position && start.coordinator().endsWith(FROM_SNAPSHOT_SUFFIX));
     }
 
-    /// Adds the id of a shard for [#otherShard]. Any other text from a map is left out, because it may not fit into
-    /// the files.
-    static String withShard(String coordinator, String shard) {
-        return shard.matches(SHARD_ID) ? coordinator + "/" + shard : coordinator;
+    /// Adds the id of a shard for [#foreignShardOfLastEpoch]. Any other text from a map is left out, because it
+    /// may not fit into the files.
+    static String coordinatorWithShardId(String coordinator, String shard) {
+        return shard.matches(SHARD_ID_REGEX) ? coordinator + "/" + shard : coordinator;
     }
 
     /// The shard of a cluster in which the last epoch began, unless that is `shard`; otherwise empty. In a cluster,
     /// the name of an epoch's coordinator ends with `/` and the shard's id.
-    public static String otherShard(EpochTable history, String shard) {
+    public static String foreignShardOfLastEpoch(EpochTable history, String shard) {
         var coordinator = MasterCheck.coordinatorOf(history);
-        return coordinator.matches(".*/" + SHARD_ID) && !coordinator.endsWith("/" + shard)
+        return coordinator.matches(".*/" + SHARD_ID_REGEX) && !coordinator.endsWith("/" + shard)
                 ? coordinator.substring(coordinator.lastIndexOf('/') + 1)
                 : "";
     }
 
     /// Whether the data that a node found on its disk is a complete, possibly old state of its shard.
-    public static boolean isComplete(AofLoadResult loaded, String shard) {
+    public static boolean isCompleteShardData(AofLoadResult loaded, String shard) {
         return loaded.hasFiles()
                 && !loaded.isEdited()
                 && !loaded.epochs().starts().isEmpty()
-                && otherShard(loaded.epochs(), shard).isEmpty();
+                && foreignShardOfLastEpoch(loaded.epochs(), shard).isEmpty();
     }
 
     /// The end of a journal as (epoch, offset).
-    public static Position position(Journal journal) {
+    public static Position endPosition(Journal journal) {
         return Position.newBuilder()
                 .setEpoch(journal.epochs().epoch())
                 .setOffset(journal.end())
@@ -69,7 +69,8 @@ public final class EpochTables {
         for (var start : history.starts().reversed()) {
             int recordBytes =
                     Frame.sizeForPayload(Long.BYTES + start.coordinator().getBytes(UTF_8).length);
-            if (!start.coordinator().endsWith(FROM_SNAPSHOT) || start.offset() + recordBytes != position.getOffset()) {
+            if (!start.coordinator().endsWith(FROM_SNAPSHOT_SUFFIX)
+                    || start.offset() + recordBytes != position.getOffset()) {
                 return position.setEpoch(start.epoch()).build();
             }
             position.setOffset(start.offset());

@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
 /// The master's side of one replica's stream, as a state machine: decides where the replica starts, and which
 /// message it gets next.
 ///
-/// The caller first tries [#resume()], or else sends a snapshot. Then it calls [#sendDue()] and [#sleep()] whenever
-/// the transport is woken, and at least once per heartbeat, until the feed [is over][#isOver()]. It makes these
-/// calls one at a time. Any thread may call the methods of [Quorum.Member] and [#acknowledged(Ack)].
+/// The caller first tries [#tryPartialSync()], or else sends a snapshot. Then it calls [#sendRecordsOrHeartbeat()] and
+/// [#trySleepUntilAppend()] whenever the transport is woken, and at least once per heartbeat, until the feed [is
+/// over][#hasEnded()]. It makes these calls one at a time. Any thread may call the methods of [Quorum.Member] and
+/// [#onAck(Ack)].
 public final class Feed implements Quorum.Member {
     private static final int BATCH_BYTES = 128 << 10;
 
@@ -49,7 +50,7 @@ public final class Feed implements Quorum.Member {
         /// Sends a message, whose bytes are valid only during this call.
         void send(MasterMessage message);
 
-        /// Arranges a call of [#sendDue()]. Called by any thread; must not block.
+        /// Arranges a call of [#sendRecordsOrHeartbeat()]. Called by any thread; must not block.
         void wake();
     }
 
@@ -60,9 +61,9 @@ public final class Feed implements Quorum.Member {
 
     /// The size and the frequency of messages.
     ///
-    /// @param partBytes the most bytes of data in one message
-    /// @param heartbeatNs the longest time between two messages
-    public record Limits(int partBytes, long heartbeatNs) {}
+    /// @param payloadBytesMax the most bytes of data in one message
+    /// @param heartbeatIntervalNs the longest time between two messages
+    public record Limits(int payloadBytesMax, long heartbeatIntervalNs) {}
 
     private final Node node;
     private final Transport transport;
@@ -73,15 +74,15 @@ public final class Feed implements Quorum.Member {
     private final Limits limits;
     private final MonotonicClock clock;
     private final ReplicaProgress progress;
-    private final Runnable wake;
+    private final Runnable wakeTransport;
 
     private volatile boolean isSynchronized;
     private volatile @Nullable String endReason;
     private @Nullable Reader reader;
-    private long sentAtNs;
+    private long lastSentAtNs;
 
     /// How many bytes of the reader's last poll were sent.
-    private int sentBytes;
+    private int sentBatchBytes;
 
     public Feed(
             Node node,
@@ -100,9 +101,9 @@ public final class Feed implements Quorum.Member {
         this.hello = hello;
         this.limits = limits;
         this.clock = clock;
-        this.wake = transport::wake;
-        this.sentAtNs = clock.nowNs();
-        this.progress = new ReplicaProgress(sentAtNs);
+        this.wakeTransport = transport::wake;
+        this.lastSentAtNs = clock.nowNs();
+        this.progress = new ReplicaProgress(lastSentAtNs);
     }
 
     @Override
@@ -126,8 +127,8 @@ public final class Feed implements Quorum.Member {
         wakeForConfirmation();
     }
 
-    public void acknowledged(Ack ack) {
-        progress.acknowledged(ack, clock.nowNs());
+    public void onAck(Ack ack) {
+        progress.onAck(ack, clock.nowNs());
         wakeForConfirmation();
     }
 
@@ -138,7 +139,7 @@ public final class Feed implements Quorum.Member {
     }
 
     @Override
-    public void end(String reason) {
+    public void disconnect(String reason) {
         if (endReason == null) {
             endReason = reason;
         }
@@ -149,23 +150,23 @@ public final class Feed implements Quorum.Member {
     /// in memory.
     ///
     /// @return the position from which it continues; negative if it needs a snapshot
-    public long resume() {
+    public long tryPartialSync() {
         long common = EpochTables.commonOffset(journal.epochs(), journal.end(), hello);
         reader = journal.isActive() && common >= Math.max(0, node.resumableFrom()) ? journal.openReader(common) : null;
         if (reader == null) {
             return -1;
         }
-        progress.resumedAt(common);
+        progress.onResumed(common);
         if (common < hello.getOffset()) {
-            end("the replica must save and remove what it has after " + common);
+            disconnect("the replica must save and remove what it has after " + common);
         }
         isSynchronized = true;
-        send(welcome(journal.epochs()).setCommonOffset(common).setStartOffset(common));
+        send(welcomeMessage(journal.epochs()).setCommonOffset(common).setStartOffset(common));
         return common;
     }
 
     /// Notes the position of a snapshot. Called at the moment of the snapshot, while nothing is appended.
-    public void markSnapshot() {
+    public void markSnapshotPosition() {
         journal.activate();
         reader = journal.openReader(journal.end());
     }
@@ -176,12 +177,12 @@ public final class Feed implements Quorum.Member {
     public long beginSnapshot() {
         var marked = reader;
         if (marked == null) {
-            end("the journal was reset");
+            disconnect("the journal was reset");
             return 0;
         }
         long start = marked.endPosition();
         long common = EpochTables.commonOffset(journal.epochs(), start, hello);
-        send(welcome(journal.epochs().before(start))
+        send(welcomeMessage(journal.epochs().before(start))
                 .setCommonOffset(Math.max(0, common))
                 .setFull(true)
                 .setStartOffset(start));
@@ -191,8 +192,8 @@ public final class Feed implements Quorum.Member {
     /// Sends as many bytes of a snapshot as fit into a message, and returns their number.
     ///
     /// @param length up to the end of a command
-    public int sendSnapshot(long address, int length) {
-        var part = part(address, length);
+    public int sendSnapshotChunk(long address, int length) {
+        var part = wrapPayload(address, length);
         send(SnapshotChunk.newBuilder().setCommands(part).setMore(part.size() < length));
         return part.size();
     }
@@ -202,13 +203,13 @@ public final class Feed implements Quorum.Member {
         send(SnapshotChunk.newBuilder().setLast(true));
     }
 
-    private Welcome.Builder welcome(EpochTable history) {
+    private Welcome.Builder welcomeMessage(EpochTable history) {
         return Welcome.newBuilder()
                 .setMasterId(term.master().id())
                 .setShardId(term.shardId())
                 .setReplacedShardId(term.replacedShardId())
                 .setEpoch(term.upstream().epoch())
-                .addAllUpstream(term.upstream().nodes())
+                .addAllUpstream(term.upstream().nodeIds())
                 .setHost(term.master().host())
                 .setPort(term.master().port())
                 .setKeys(node.keys())
@@ -218,66 +219,66 @@ public final class Feed implements Quorum.Member {
 
     /// Sends the records that the journal has now, as far as the transport has room, but at least one message.
     /// Without new records, it sends a heartbeat if one is due.
-    public void sendDue() {
+    public void sendRecordsOrHeartbeat() {
         var from = Objects.requireNonNull(reader);
         long end = journal.end();
-        if (!sendPart(from)) {
+        if (!sendNextRecords(from)) {
             sendHeartbeatIfDue();
             return;
         }
         boolean hasSent = true;
-        while (hasSent && from.position() + sentBytes < end && transport.isReady()) {
-            hasSent = sendPart(from);
+        while (hasSent && from.position() + sentBatchBytes < end && transport.isReady()) {
+            hasSent = sendNextRecords(from);
         }
     }
 
-    private boolean sendPart(Reader from) {
-        if (sentBytes == from.polledBytes()) {
-            sentBytes = 0;
+    private boolean sendNextRecords(Reader from) {
+        if (sentBatchBytes == from.polledBytes()) {
+            sentBatchBytes = 0;
             if (!from.poll(BATCH_BYTES)) {
                 return false;
             }
         }
-        var part = part(from.polledAddress() + sentBytes, from.polledBytes() - sentBytes);
-        long offset = from.position() + sentBytes;
-        sentBytes += part.size();
-        send(Frames.newBuilder().setOffset(offset).setBytes(part).setMore(sentBytes < from.polledBytes()));
+        var part = wrapPayload(from.polledAddress() + sentBatchBytes, from.polledBytes() - sentBatchBytes);
+        long offset = from.position() + sentBatchBytes;
+        sentBatchBytes += part.size();
+        send(Frames.newBuilder().setOffset(offset).setBytes(part).setMore(sentBatchBytes < from.polledBytes()));
         return true;
     }
 
     /// As many of these bytes as fit into a message. Protobuf copies them to the heap.
-    private ByteString part(long address, int length) {
-        return UnsafeByteOperations.unsafeWrap(
-                Memory.segment(address, Math.min(limits.partBytes(), length)).asByteBuffer());
+    private ByteString wrapPayload(long address, int length) {
+        return UnsafeByteOperations.unsafeWrap(Memory.segment(address, Math.min(limits.payloadBytesMax(), length))
+                .asByteBuffer());
     }
 
     /// Makes the next record wake the transport.
     ///
     /// @return false if there is more to send already
-    public boolean sleep() {
+    public boolean trySleepUntilAppend() {
         var from = Objects.requireNonNull(reader);
-        return !transport.isReady() || (sentBytes == from.polledBytes() && from.runOnNextAppend(wake));
+        return !transport.isReady() || (sentBatchBytes == from.polledBytes() && from.runOnNextAppend(wakeTransport));
     }
 
     /// Asks the replica to confirm that it still follows, if nothing was sent for a while or a reply waits for
     /// that. Sends nothing if this node is a replica that has lost its own master.
     public void sendHeartbeatIfDue() {
-        if ((untilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.upstream() != null) {
+        if ((timeUntilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.upstream() != null) {
             send(Frames.newBuilder().setOffset(reader == null ? 0 : reader.endPosition()));
         }
     }
 
     /// Not positive if a heartbeat is due.
-    public long untilHeartbeatNs() {
-        return sentAtNs + limits.heartbeatNs() - clock.nowNs();
+    public long timeUntilHeartbeatNs() {
+        return lastSentAtNs + limits.heartbeatIntervalNs() - clock.nowNs();
     }
 
     private void send(Frames.Builder frames) {
         long nowNs = clock.nowNs();
         boolean isAwaited =
-                frames.getBytes().isEmpty() || progress.isConfirmationDue() || quorum.needsPromptAcks(nowNs);
+                frames.getBytes().isEmpty() || progress.isConfirmationDue() || quorum.needsImmediateAcks(nowNs);
         if (isAwaited) {
-            progress.asked(nowNs);
+            progress.markAckRequestSent(nowNs);
         }
         frames.setAckLater(!isAwaited)
                 .setEpoch(term.upstream().epoch())
@@ -295,22 +296,22 @@ public final class Feed implements Quorum.Member {
     }
 
     private void send(MasterMessage.Builder message, long nowNs) {
-        sentAtNs = nowNs;
+        lastSentAtNs = nowNs;
         transport.send(message.build());
     }
 
     /// Whether nothing more must be sent. The caller then [closes][#close()] the feed.
-    public boolean isOver() {
+    public boolean hasEnded() {
         var current = node.upstream();
         if (endReason != null) {
             return true;
         }
         if (reader != null && reader.isLost()) {
-            end("the replica is too far behind");
+            disconnect("the replica is too far behind");
         } else if (current != null && !current.equals(term.upstream())) {
             // Disconnect, so that the replica learns the address of its new master. As in Redis, it resumes from
             // its position if it can.
-            end("it has another master now, or none");
+            disconnect("it has another master now, or none");
         }
         return endReason != null;
     }

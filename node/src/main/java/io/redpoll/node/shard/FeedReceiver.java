@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /// The replica's side of the stream, as a state machine: decides when to connect, what to do with each message of
 /// the master, and when to acknowledge it. [MasterCheck] decides which masters are refused.
 ///
-/// The caller makes all changes one at a time. Any thread may read the state, and call [#stop()] and [#replaced()].
+/// The caller makes all changes one at a time. Any thread may read the state, and call [#stop()] and
+/// [#forbidDataReplacement()].
 public final class FeedReceiver {
     private static final Logger LOG = Logger.getLogger(FeedReceiver.class.getName());
     private static final long RETRY_MS_MIN = 20;
@@ -42,7 +43,7 @@ public final class FeedReceiver {
     private static final long DISK_RETRY_MS = 10_000;
 
     /// The longest retry delay while the master's snapshots cannot be applied.
-    private static final long FULL_RETRY_MS_MAX = 30_000;
+    private static final long FULL_SYNC_RETRY_MS_MAX = 30_000;
 
     /// The delay of an acknowledgement for which nobody waits.
     private static final long ACK_DELAY_MS = 100;
@@ -58,7 +59,7 @@ public final class FeedReceiver {
         CONNECTED;
 
         /// The state as ROLE shows it.
-        public String word() {
+        public String roleReplyName() {
             return Ascii.toLowerCase(name());
         }
     }
@@ -109,8 +110,8 @@ public final class FeedReceiver {
     public interface Resynchronization extends AutoCloseable {
         /// Takes the next part.
         ///
-        /// @param more whether the next part continues these commands
-        void add(ByteString commands, boolean more) throws IOException;
+        /// @param hasMore whether the next part continues these commands
+        void add(ByteString commands, boolean hasMore) throws IOException;
 
         /// Replaces the data and resets the journal. Returns false if the receiver was stopped first.
         boolean replace() throws IOException, InterruptedException;
@@ -133,46 +134,46 @@ public final class FeedReceiver {
     /// How the replica introduces itself, and how long it waits for its master.
     ///
     /// @param isNeverElected `replica-priority 0`
-    /// @param silenceMsMax must be longer than the time between two heartbeats
-    /// @param syncSilenceMsMax the same during a full resynchronization: a master sends nothing while
+    /// @param timeoutMs must be longer than the time between two heartbeats
+    /// @param fullSyncTimeoutMs the same during a full resynchronization: a master sends nothing while
     ///     it copies a large value
-    public record Settings(String host, int port, boolean isNeverElected, long silenceMsMax, long syncSilenceMsMax) {}
+    public record Settings(String host, int port, boolean isNeverElected, long timeoutMs, long fullSyncTimeoutMs) {}
 
     private final Node node;
     private final Transport transport;
     private final Journal journal;
     private final NodeIdentity identity;
-    private final MasterCheck check;
+    private final MasterCheck masterCheck;
     private final Lease lease;
     private final Settings settings;
     private final MonotonicClock clock;
 
     /// The server that this node was told to follow.
-    private final Master named;
+    private final Master configuredMaster;
 
-    /// The server that this node actually follows: [#named], or its master if that server is a replica.
+    /// The server that this node actually follows: [#configuredMaster], or its master if that server is a replica.
     private volatile Master master;
 
-    private volatile Link link = Link.CONNECT;
+    private volatile Link linkState = Link.CONNECT;
     private volatile boolean isStopped;
-    private volatile boolean caughtUp;
+    private volatile boolean hasCompleteData;
     private volatile boolean hasMasterData;
     private volatile @Nullable ReplicationChain upstream;
-    private volatile long heardAtNs;
-    private volatile long downSinceNs;
-    private volatile long syncBytes;
-    private volatile String lastWarning = "";
+    private volatile long lastHeardAtNs;
+    private volatile long linkDownSinceNs;
+    private volatile long snapshotBytesReceived;
+    private volatile String linkError = "";
 
     private @Nullable Resynchronization resynchronization;
     private String masterShardId = "";
     private boolean needsFullSync;
     private boolean isAckScheduled;
     private long masterSentAtNs;
-    private long retryMs = RETRY_MS_MIN;
-    private long fullRetryMs = REFUSAL_RETRY_MS;
+    private long retryDelayMs = RETRY_MS_MIN;
+    private long fullSyncRetryDelayMs = REFUSAL_RETRY_MS;
 
     /// @param lease renewed whenever the master asks for it
-    /// @param caughtUp whether the data here is complete, though possibly old
+    /// @param hasCompleteData whether the data here is complete, though possibly old
     public FeedReceiver(
             Node node,
             Transport transport,
@@ -183,39 +184,39 @@ public final class FeedReceiver {
             Settings settings,
             MonotonicClock clock,
             Master master,
-            boolean caughtUp) {
+            boolean hasCompleteData) {
         this.node = node;
         this.transport = transport;
         this.journal = journal;
         this.identity = identity;
-        this.check = new MasterCheck(identity, journal, node::keys, isInCluster);
+        this.masterCheck = new MasterCheck(identity, journal, node::keys, isInCluster);
         this.lease = lease;
         this.settings = settings;
         this.clock = clock;
-        this.named = master;
+        this.configuredMaster = master;
         this.master = master;
-        this.caughtUp = caughtUp;
+        this.hasCompleteData = hasCompleteData;
         this.needsFullSync = node.lacksWrite();
-        this.heardAtNs = clock.nowNs();
-        this.downSinceNs = heardAtNs;
+        this.lastHeardAtNs = clock.nowNs();
+        this.linkDownSinceNs = lastHeardAtNs;
     }
 
     public Master master() {
         return master;
     }
 
-    public Link link() {
-        return link;
+    public Link linkState() {
+        return linkState;
     }
 
     /// The source of the journal; null while the link is down.
     public @Nullable ReplicationChain upstream() {
-        return link == Link.CONNECTED ? upstream : null;
+        return linkState == Link.CONNECTED ? upstream : null;
     }
 
     /// Whether this node has a complete copy of the shard's data as of some moment, however long ago.
     public boolean isCaughtUp() {
-        return caughtUp && link != Link.SYNC;
+        return hasCompleteData && linkState != Link.SYNC;
     }
 
     /// Whether it has ever been connected to its master.
@@ -225,32 +226,32 @@ public final class FeedReceiver {
 
     /// Whether the master's data may replace the data here, whatever that is. Never true once this node has
     /// received the master's data.
-    public boolean mayReplace() {
-        return master.mayReplace() && !hasMasterData;
+    public boolean masterMayReplaceData() {
+        return master.mayReplaceData() && !hasMasterData;
     }
 
     /// Takes away the master's permission to replace the data here, also for later starts.
-    public void replaced() {
-        master = master.withoutReplacing();
+    public void forbidDataReplacement() {
+        master = master.withoutDataReplacement();
     }
 
-    public long heardAtNs() {
-        return heardAtNs;
+    public long lastHeardAtNs() {
+        return lastHeardAtNs;
     }
 
     /// When the link went down. Valid only while it is down.
-    public long downSinceNs() {
-        return downSinceNs;
+    public long linkDownSinceNs() {
+        return linkDownSinceNs;
     }
 
     /// Why the last attempt to connect has failed; empty if none has failed since the link was up.
     public String linkError() {
-        return lastWarning;
+        return linkError;
     }
 
     /// Bytes of a snapshot received so far.
-    public long syncBytes() {
-        return syncBytes;
+    public long snapshotBytesReceived() {
+        return snapshotBytesReceived;
     }
 
     /// From now on, messages are ignored and no connection is opened. The caller then [disconnects][#disconnect()].
@@ -264,28 +265,28 @@ public final class FeedReceiver {
 
     /// Opens the first connection. Later ones follow by themselves.
     public void connect() {
-        if (isStopped || disconnectIfOutOfRoom()) {
+        if (isStopped || disconnectIfDiskFull()) {
             return;
         }
         disconnect();
-        link = Link.CONNECTING;
-        heardAtNs = clock.nowNs();
+        linkState = Link.CONNECTING;
+        lastHeardAtNs = clock.nowNs();
         try {
             transport.connect(master);
-            transport.send(ReplicaMessage.newBuilder().setHello(hello()).build());
+            transport.send(ReplicaMessage.newBuilder().setHello(helloMessage()).build());
         } catch (RuntimeException e) {
-            retry("cannot connect: " + ErrorText.of(e));
+            warnAndReconnect("cannot connect: " + ErrorText.of(e));
         }
     }
 
-    private Hello hello() {
+    private Hello helloMessage() {
         var hello = Hello.newBuilder()
                 .setNodeId(identity.nodeId())
                 .setHost(settings.host())
                 .setPort(settings.port())
-                .setAcceptsReplica(isNamedByAddress())
+                .setAcceptsReplica(isMasterSetByOperator())
                 .setNeverElected(settings.isNeverElected());
-        if (!mayReplace()) {
+        if (!masterMayReplaceData()) {
             hello.setShardId(identity.shardId()).setPromisedEpoch(identity.promisedEpoch());
         }
         if (!needsFullSync) {
@@ -295,8 +296,8 @@ public final class FeedReceiver {
     }
 
     /// Whether an operator has named the master, so that it may be any kind of server.
-    public boolean isNamedByAddress() {
-        return named.id().isEmpty();
+    public boolean isMasterSetByOperator() {
+        return configuredMaster.id().isEmpty();
     }
 
     /// Closes the connection, and does not open another one.
@@ -308,113 +309,114 @@ public final class FeedReceiver {
         if (incomplete != null) {
             incomplete.close();
         }
-        if (link == Link.CONNECTED) {
-            downSinceNs = clock.nowNs();
+        if (linkState == Link.CONNECTED) {
+            linkDownSinceNs = clock.nowNs();
         }
-        link = Link.CONNECT;
+        linkState = Link.CONNECT;
     }
 
     /// Closes the connection, and opens another one soon.
     public void reconnect() {
         disconnect();
         if (!isStopped) {
-            transport.schedule(this::connect, retryMs);
-            retryMs = retryMs > RETRY_MS_MAX ? RETRY_MS_MIN : Math.min(RETRY_MS_MAX, retryMs * 2);
+            transport.schedule(this::connect, retryDelayMs);
+            retryDelayMs = retryDelayMs > RETRY_MS_MAX ? RETRY_MS_MIN : Math.min(RETRY_MS_MAX, retryDelayMs * 2);
         }
     }
 
     /// Like [#reconnect()], and logs why the link is down, but only once for the same reason.
-    public void retry(String reason) {
-        if (!lastWarning.equals(reason)) {
-            lastWarning = reason;
+    public void warnAndReconnect(String reason) {
+        if (!linkError.equals(reason)) {
+            linkError = reason;
             LOG.log(Level.WARNING, "Not following {0}: {1}", new Object[] {master, reason});
         }
-        if (!master.isAt(named)) {
-            master = master.movedTo(named.host(), named.port());
+        if (!master.hasSameAddress(configuredMaster)) {
+            master = master.movedTo(configuredMaster.host(), configuredMaster.port());
         }
         reconnect();
     }
 
-    /// Like [#retry(String)], for a failure that will probably be repeated.
-    public void retryLater(String reason) {
-        retryMs = REFUSAL_RETRY_MS;
-        retry(reason);
+    /// Like [#warnAndReconnect(String)], for a failure that will probably be repeated.
+    public void warnAndReconnectLater(String reason) {
+        retryDelayMs = REFUSAL_RETRY_MS;
+        warnAndReconnect(reason);
     }
 
     /// Reconnects if the master has been silent for too long. Called regularly.
-    public void tick() {
-        long silenceMsMax = link == Link.SYNC ? settings.syncSilenceMsMax() : settings.silenceMsMax();
-        if (link != Link.CONNECT && clock.nowNs() - heardAtNs > TimeUnit.MILLISECONDS.toNanos(silenceMsMax)) {
-            retry("no data from it for " + silenceMsMax + " ms");
+    public void reconnectIfTimedOut() {
+        long silenceMsMax = linkState == Link.SYNC ? settings.fullSyncTimeoutMs() : settings.timeoutMs();
+        if (linkState != Link.CONNECT && clock.nowNs() - lastHeardAtNs > TimeUnit.MILLISECONDS.toNanos(silenceMsMax)) {
+            warnAndReconnect("no data from it for " + silenceMsMax + " ms");
         }
     }
 
     /// Called when the master has answered outside of the stream, which it may be too busy to send.
-    public void masterIsAlive() {
-        heardAtNs = clock.nowNs();
+    public void noteMasterAlive() {
+        lastHeardAtNs = clock.nowNs();
     }
 
     /// Handles the next message of the master.
-    public void received(MasterMessage message) {
+    public void onMessage(MasterMessage message) {
         if (isStopped) {
             return;
         }
-        heardAtNs = clock.nowNs();
+        lastHeardAtNs = clock.nowNs();
         try {
             switch (message.getMessageCase()) {
-                case WELCOME -> welcome(message.getWelcome());
-                case SNAPSHOT -> snapshot(message.getSnapshot());
-                case FRAMES -> frames(message.getFrames());
-                case REFUSAL -> refused(message.getRefusal());
+                case WELCOME -> onWelcome(message.getWelcome());
+                case SNAPSHOT -> onSnapshotChunk(message.getSnapshot());
+                case FRAMES -> onFrames(message.getFrames());
+                case REFUSAL -> onRefusal(message.getRefusal());
                 case PUBLICATION -> node.published(message.getPublication());
                 case MESSAGE_NOT_SET -> {}
             }
         } catch (IllegalArgumentException outOfPlace) {
             needsFullSync |= message.hasFrames(); // the journal may have a record that the master lacks
-            retry("its journal does not continue at the end of the one here: " + outOfPlace.getMessage());
+            warnAndReconnect("its journal does not continue at the end of the one here: " + outOfPlace.getMessage());
         } catch (IllegalStateException unusable) {
-            cannotApply(unusable);
+            resyncAfterApplyFailure(unusable);
         } catch (IOException e) {
-            retryMs = DISK_RETRY_MS;
-            retry("cannot write to the disk, retrying every " + DISK_RETRY_MS / 1000 + " s: " + ErrorText.of(e));
+            retryDelayMs = DISK_RETRY_MS;
+            warnAndReconnect(
+                    "cannot write to the disk, retrying every " + DISK_RETRY_MS / 1000 + " s: " + ErrorText.of(e));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
-        heardAtNs = clock.nowNs(); // applying it may have taken long, while the next message was waiting
+        lastHeardAtNs = clock.nowNs(); // applying it may have taken long, while the next message was waiting
     }
 
     /// If the journal already has the record, this node must not become the master before a full resynchronization.
-    private void cannotApply(IllegalStateException failure) {
+    private void resyncAfterApplyFailure(IllegalStateException failure) {
         LOG.log(Level.SEVERE, "Cannot apply what {0} sent: a full resynchronization follows: {1}", new Object[] {
             master, ErrorText.of(failure)
         });
         if (node.lacksWrite()) {
-            caughtUp = false;
+            hasCompleteData = false;
         }
         needsFullSync = true;
-        retryMs = fullRetryMs;
-        fullRetryMs = Math.min(2 * fullRetryMs, FULL_RETRY_MS_MAX);
+        retryDelayMs = fullSyncRetryDelayMs;
+        fullSyncRetryDelayMs = Math.min(2 * fullSyncRetryDelayMs, FULL_SYNC_RETRY_MS_MAX);
         reconnect();
     }
 
     /// Handles a refusal. The configuration may name a node that has since become a replica. If sentinels watch that
     /// replica, this node follows the replica's master instead, so that the sentinels can find this node.
-    private void refused(Refusal refusal) {
+    private void onRefusal(Refusal refusal) {
         boolean isElsewhere = HostAndPort.isValid(refusal.getMasterHost(), refusal.getMasterPort())
                 && !(refusal.getMasterHost().equals(settings.host()) && refusal.getMasterPort() == settings.port());
-        if (!isNamedByAddress() || !master.isAt(named) || !isElsewhere) {
+        if (!isMasterSetByOperator() || !master.hasSameAddress(configuredMaster) || !isElsewhere) {
             var reason = refusal.getReason();
-            retry(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
+            warnAndReconnect(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
             return;
         }
         master = master.movedTo(refusal.getMasterHost(), refusal.getMasterPort());
-        LOG.log(Level.INFO, "{0} is a replica: following its master {1}", new Object[] {named, master});
+        LOG.log(Level.INFO, "{0} is a replica: following its master {1}", new Object[] {configuredMaster, master});
         reconnect();
     }
 
-    private void welcome(Welcome welcome) throws IOException, InterruptedException {
-        if (link != Link.CONNECTING || !MasterCheck.isWellFormed(welcome)) {
-            retryLater("it sent an unexpected or invalid greeting");
+    private void onWelcome(Welcome welcome) throws IOException, InterruptedException {
+        if (linkState != Link.CONNECTING || !MasterCheck.isWellFormed(welcome)) {
+            warnAndReconnectLater("it sent an unexpected or invalid greeting");
             return;
         }
         var history = EpochTables.fromWire(welcome.getHistoryList());
@@ -423,7 +425,7 @@ public final class FeedReceiver {
             reconnect();
             return;
         }
-        if (hasGivenUpThisShard(welcome)) {
+        if (hasMasterLeftThisShard(welcome)) {
             LOG.log(
                     Level.INFO,
                     "{0} has replaced its data by that of another master, as an operator requested: this replica does the same",
@@ -431,24 +433,26 @@ public final class FeedReceiver {
             reconnectToReplaceData();
             return;
         }
-        if (!isNamedByAddress() && !mayReplace() && check.isOfFormerShard(welcome)) {
+        if (!isMasterSetByOperator() && !masterMayReplaceData() && masterCheck.isOfFormerShard(welcome)) {
             LOG.log(Level.INFO, "The sentinels undo a REPLICAOF: the data of {0} replaces the data here", master);
             reconnectToReplaceData();
             return;
         }
-        var loss = mayReplace() ? null : check.dataLoss(welcome, history);
+        var loss = masterMayReplaceData() ? null : masterCheck.overridableRefusalReason(welcome, history);
         if (loss != null && node.allowsReplacement(master, loss)) {
             needsFullSync = true;
             reconnectToReplaceData();
             return;
         }
-        var objection = check.accept(welcome, history, master, mayReplace());
+        var objection = masterCheck.acceptOrRefusalReason(welcome, history, master, masterMayReplaceData());
         if (objection != null) {
-            retryLater(objection);
-        } else if (!mayReplace() && check.commonOffset(history) <= 0 && node.savesUnrelatedData(master)) {
+            warnAndReconnectLater(objection);
+        } else if (!masterMayReplaceData()
+                && masterCheck.commonOffset(history) <= 0
+                && node.savesUnrelatedData(master)) {
             reconnect(); // the master may have stopped waiting
         } else {
-            synchronize(welcome, history);
+            startSync(welcome, history);
         }
     }
 
@@ -460,21 +464,21 @@ public final class FeedReceiver {
     }
 
     private void reconnectToReplaceData() {
-        master = Master.at(master.host(), master.port());
+        master = Master.atAddress(master.host(), master.port());
         hasMasterData = false;
         reconnect();
     }
 
     /// Whether this node follows a replica that an operator has moved to another shard, so that the replica has
     /// replaced its data.
-    private boolean hasGivenUpThisShard(Welcome welcome) {
-        return isNamedByAddress()
-                && !mayReplace()
+    private boolean hasMasterLeftThisShard(Welcome welcome) {
+        return isMasterSetByOperator()
+                && !masterMayReplaceData()
                 && !welcome.getReplacedShardId().isEmpty()
                 && welcome.getReplacedShardId().equals(identity.shardId());
     }
 
-    private void synchronize(Welcome welcome, EpochTable history) throws IOException, InterruptedException {
+    private void startSync(Welcome welcome, EpochTable history) throws IOException, InterruptedException {
         if (master.id().isEmpty()) {
             master = master.withId(welcome.getMasterId());
         }
@@ -484,40 +488,40 @@ public final class FeedReceiver {
         masterShardId = welcome.getShardId();
         if (welcome.getFull()) {
             rollBack(welcome);
-            caughtUp = caughtUp && check.commonOffset(history) > 0;
-            link = Link.SYNC;
-            syncBytes = 0;
+            hasCompleteData = hasCompleteData && masterCheck.commonOffset(history) > 0;
+            linkState = Link.SYNC;
+            snapshotBytesReceived = 0;
             resynchronization = node.resynchronize(welcome, history);
             LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0}", master);
         } else if (welcome.getCommonOffset() < journal.end()) {
             rollBack(welcome);
-            retryMs = RETRY_MS_MIN;
+            retryDelayMs = RETRY_MS_MIN;
             reconnect();
         } else {
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from position {1}",
                     new Object[] {master, Long.toString(welcome.getStartOffset())});
-            linked(history);
+            markLinkUp(history);
         }
     }
 
     private void rollBack(Welcome welcome) throws IOException, InterruptedException {
         if (!new Rollback(node, journal, master).run(welcome.getCommonOffset(), welcome.getFull(), needsFullSync)) {
             needsFullSync = !welcome.getFull();
-            caughtUp = caughtUp && !node.lacksWrite();
+            hasCompleteData = hasCompleteData && !node.lacksWrite();
         }
     }
 
-    private void snapshot(SnapshotChunk chunk) throws IOException, InterruptedException {
+    private void onSnapshotChunk(SnapshotChunk chunk) throws IOException, InterruptedException {
         var running = resynchronization;
         if (running == null) {
-            retry("it sent an unexpected snapshot");
+            warnAndReconnect("it sent an unexpected snapshot");
             return;
         }
         running.add(chunk.getCommands(), chunk.getMore());
-        long received = syncBytes + chunk.getCommands().size();
-        syncBytes = received;
+        long received = snapshotBytesReceived + chunk.getCommands().size();
+        snapshotBytesReceived = received;
         if (chunk.getLast() && running.replace()) {
             resynchronization = null;
             running.close();
@@ -526,39 +530,39 @@ public final class FeedReceiver {
                     Level.INFO,
                     "MASTER <-> REPLICA sync: full resynchronization complete, {0} keys as of position {1}",
                     new Object[] {Long.toString(node.keys()), Long.toString(journal.end())});
-            linked(journal.epochs());
+            markLinkUp(journal.epochs());
         }
     }
 
     /// If an operator has named the master, this node takes over the master's history as soon as it has the
     /// master's data.
-    private void linked(EpochTable history) throws IOException {
-        if (mayReplace()) {
-            identity.adopt(masterShardId, history.epoch(), MasterCheck.coordinatorOf(history));
+    private void markLinkUp(EpochTable history) throws IOException {
+        if (masterMayReplaceData()) {
+            identity.adoptShardAndEpoch(masterShardId, history.epoch(), MasterCheck.coordinatorOf(history));
         }
-        link = Link.CONNECTED;
+        linkState = Link.CONNECTED;
         hasMasterData = true;
-        caughtUp = true;
-        lastWarning = "";
-        retryMs = RETRY_MS_MIN;
-        fullRetryMs = REFUSAL_RETRY_MS;
+        hasCompleteData = true;
+        linkError = "";
+        retryDelayMs = RETRY_MS_MIN;
+        fullSyncRetryDelayMs = REFUSAL_RETRY_MS;
         node.linked();
         journal.activate();
         acknowledge();
     }
 
-    private void frames(Frames frames) {
+    private void onFrames(Frames frames) {
         masterSentAtNs = frames.getSentAtNs();
-        lease.received(heardAtNs);
+        lease.noteMasterMessage(lastHeardAtNs);
         if (frames.getLeaseMs() > 0) {
-            lease.renew(heardAtNs, frames.getLeaseMs());
+            lease.renew(lastHeardAtNs, frames.getLeaseMs());
         }
         if (frames.getBytes().isEmpty()) {
             acknowledge();
             return;
         }
-        if (link != Link.CONNECTED) {
-            retry("it sent commands too early");
+        if (linkState != Link.CONNECTED) {
+            warnAndReconnect("it sent commands too early");
             return;
         }
         node.append(frames);
@@ -569,15 +573,15 @@ public final class FeedReceiver {
         }
         if (journal.file().isCongested()) {
             node.awaitDisk();
-            disconnectIfOutOfRoom();
+            disconnectIfDiskFull();
         }
     }
 
     /// With a full disk, this node follows until the records that wait for room reach their memory limit.
-    private boolean disconnectIfOutOfRoom() {
+    private boolean disconnectIfDiskFull() {
         boolean isOutOfRoom = node.isDiskFull() && journal.file().isCongested();
         if (isOutOfRoom) {
-            retryLater("the disk of this node is full");
+            warnAndReconnectLater("the disk of this node is full");
         }
         return isOutOfRoom;
     }
@@ -596,7 +600,7 @@ public final class FeedReceiver {
 
     /// Tells the master what this node has. Also called whenever more of the journal is on disk.
     public void acknowledge() {
-        if (link == Link.CONNECTED) {
+        if (linkState == Link.CONNECTED) {
             transport.send(ReplicaMessage.newBuilder()
                     .setAck(Ack.newBuilder()
                             .setDiskFull(node.isDiskFull())

@@ -9,8 +9,8 @@ import java.util.Queue;
 
 /// Holds replies, in order, until the writes that they depend on are safe.
 ///
-/// Connections wait, but no threads do. [#release()] is called each time that more of the journal is on disk or on
-/// replicas. Safe for any thread.
+/// Connections wait, but no threads do. [#releaseSafeReplies()] is called each time that more of the journal is on
+/// disk or on replicas. Safe for any thread.
 final class HeldReplies {
     /// Decides whether a reply is safe. If it is, all earlier replies are safe, too.
     interface Rule {
@@ -24,8 +24,8 @@ final class HeldReplies {
 
     private record Held(Reply reply, ReplyGate.Waiter waiter) {}
 
-    private final Rule rule;
-    private final Queue<Held> waiting = new PriorityQueue<>(
+    private final Rule safetyRule;
+    private final Queue<Held> waitingReplies = new PriorityQueue<>(
             Comparator.<Held>comparingLong(held -> held.reply.position).thenComparingLong(held -> held.reply.madeAtNs));
 
     /// The number of the last period as master that has ended. Its replies must not be sent any more.
@@ -34,22 +34,24 @@ final class HeldReplies {
     /// How many replies were cancelled since the queue was last purged. Guarded by the queue.
     private int cancelledCount;
 
-    HeldReplies(Rule rule) {
-        this.rule = rule;
+    HeldReplies(Rule safetyRule) {
+        this.safetyRule = safetyRule;
     }
 
     /// @param masterPeriod the number of the period as master in which the reply was made; [Long#MAX_VALUE] if the
     ///     reply stays valid after that period
-    ReplyGate.Condition reply(long masterPeriod, long position, long madeAtNs) {
+    ReplyGate.Condition newCondition(long masterPeriod, long position, long madeAtNs) {
         return new Reply(masterPeriod, position, madeAtNs);
     }
 
     /// Sends the replies that have become safe.
-    void release() {
+    void releaseSafeReplies() {
         List<Held> safe = new ArrayList<>();
-        synchronized (waiting) {
-            for (var first = waiting.peek(); first != null && first.reply.isMet(); first = waiting.peek()) {
-                waiting.remove();
+        synchronized (waitingReplies) {
+            for (var first = waitingReplies.peek();
+                    first != null && first.reply.isMet();
+                    first = waitingReplies.peek()) {
+                waitingReplies.remove();
                 safe.add(first);
             }
         }
@@ -58,19 +60,19 @@ final class HeldReplies {
 
     /// Drops all waiting replies of a period as master, and later ones, because the period has ended and they can
     /// never become safe.
-    void loseAll(long masterPeriod) {
+    void dropAllOfPeriod(long masterPeriod) {
         List<Held> lost;
-        synchronized (waiting) {
+        synchronized (waitingReplies) {
             endedMasterPeriod = masterPeriod;
-            lost = List.copyOf(waiting);
-            waiting.clear();
+            lost = List.copyOf(waitingReplies);
+            waitingReplies.clear();
         }
         lost.forEach(held -> held.waiter.replyLost());
     }
 
     boolean isEmpty() {
-        synchronized (waiting) {
-            return waiting.isEmpty();
+        synchronized (waitingReplies) {
+            return waitingReplies.isEmpty();
         }
     }
 
@@ -92,7 +94,7 @@ final class HeldReplies {
 
         @Override
         public boolean isMet() {
-            if (!wasMet && masterPeriod > endedMasterPeriod && rule.isSafe(position, madeAtNs)) {
+            if (!wasMet && masterPeriod > endedMasterPeriod && safetyRule.isSafe(position, madeAtNs)) {
                 wasMet = true;
             }
             return wasMet;
@@ -101,11 +103,11 @@ final class HeldReplies {
         /// Removes cancelled replies in batches, because each removal scans the queue.
         @Override
         public void cancel() {
-            synchronized (waiting) {
+            synchronized (waitingReplies) {
                 isCancelled = true;
                 cancelledCount++;
-                if (cancelledCount > waiting.size() / 8) {
-                    waiting.removeIf(held -> held.reply.isCancelled);
+                if (cancelledCount > waitingReplies.size() / 8) {
+                    waitingReplies.removeIf(held -> held.reply.isCancelled);
                     cancelledCount = 0;
                 }
             }
@@ -114,16 +116,16 @@ final class HeldReplies {
         @Override
         public void notifyWhenMet(ReplyGate.Waiter waiter) {
             boolean isLost;
-            synchronized (waiting) {
+            synchronized (waitingReplies) {
                 isLost = !wasMet && masterPeriod <= endedMasterPeriod;
                 if (!isLost && !isCancelled) {
-                    waiting.add(new Held(this, waiter));
+                    waitingReplies.add(new Held(this, waiter));
                 }
             }
             if (isLost) {
                 waiter.replyLost();
             } else if (isMet()) { // the condition has just become true
-                release();
+                releaseSafeReplies();
             }
         }
     }

@@ -15,62 +15,65 @@ import org.jspecify.annotations.Nullable;
 /// One fsync releases the replies to all writes before it. Safe for any thread.
 public final class JournalGate implements ReplyGate {
     private final Journal journal;
-    private final BooleanSupplier isTransitory;
-    private final HeldReplies held = new HeldReplies((position, madeAtNs) -> isSafe(position));
-    private final HeldReplies unreserved = new HeldReplies((position, madeAtNs) -> isReserved(position));
+    private final BooleanSupplier isAofTemporary;
+    private final HeldReplies repliesAwaitingFsync = new HeldReplies((position, madeAtNs) -> isDurableEnough(position));
+    private final HeldReplies repliesAwaitingDiskSpace =
+            new HeldReplies((position, madeAtNs) -> isDiskSpaceReserved(position));
 
-    /// @param isTransitory whether the append-only file exists only for the duration of a rewrite; replies do not wait
-    ///     for such a file
-    public JournalGate(Journal journal, BooleanSupplier isTransitory) {
+    /// @param isAofTemporary whether the append-only file exists only for the duration of a rewrite; replies do
+    ///     not wait for such a file
+    public JournalGate(Journal journal, BooleanSupplier isAofTemporary) {
         this.journal = journal;
-        this.isTransitory = isTransitory;
+        this.isAofTemporary = isAofTemporary;
         journal.file().addDurableListener(position -> {
-            held.release();
-            releaseReserved();
+            repliesAwaitingFsync.releaseSafeReplies();
+            releaseRepliesWithDiskSpace();
         });
-        journal.file().setReservedEndListener(this::releaseReserved);
+        journal.file().setReservedEndListener(this::releaseRepliesWithDiskSpace);
     }
 
-    private void releaseReserved() {
-        if (!unreserved.isEmpty()) {
-            unreserved.release();
+    private void releaseRepliesWithDiskSpace() {
+        if (!repliesAwaitingDiskSpace.isEmpty()) {
+            repliesAwaitingDiskSpace.releaseSafeReplies();
         }
     }
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
         long position = session.replyDependencies().writtenPosition();
-        return isReserved(position) || isHolding() ? condition() : unreserved.reply(Long.MAX_VALUE, position, 0);
+        return isDiskSpaceReserved(position) || holdsRepliesForFsync()
+                ? fsyncCondition()
+                : repliesAwaitingDiskSpace.newCondition(Long.MAX_VALUE, position, 0);
     }
 
-    private boolean isReserved(long position) {
+    private boolean isDiskSpaceReserved(long position) {
         return position <= journal.file().reservedEnd() || position > journal.end();
     }
 
     /// The condition for a reply that is made now; null if it can be sent at once.
     @Nullable
-    Condition condition() {
-        if (!isHolding()) {
+    Condition fsyncCondition() {
+        if (!holdsRepliesForFsync()) {
             return null;
         }
         long position = journal.end();
-        return isSafe(position) ? null : held.reply(Long.MAX_VALUE, position, 0);
+        return isDurableEnough(position) ? null : repliesAwaitingFsync.newCondition(Long.MAX_VALUE, position, 0);
     }
 
-    boolean isHolding() {
-        return journal.file().hasFile() && journal.fsyncPolicy() == Fsync.ALWAYS && !isTransitory.getAsBoolean();
+    boolean holdsRepliesForFsync() {
+        return journal.file().hasFile() && journal.fsyncPolicy() == Fsync.ALWAYS && !isAofTemporary.getAsBoolean();
     }
 
     /// Whether the journal, up to this position, is as durable as `appendfsync` requires.
-    boolean isSafe(long position) {
+    boolean isDurableEnough(long position) {
         // A position after the end belongs to a history that was replaced.
-        return position <= journal.file().durable() || !isHolding() || position > journal.end();
+        return position <= journal.file().durable() || !holdsRepliesForFsync() || position > journal.end();
     }
 
     /// Drops all held replies. Called when this node is not the master any more, because the next master may lack
     /// the writes on which they depend.
-    void loseAll() {
-        held.loseAll(0);
-        unreserved.loseAll(0);
+    void dropHeldReplies() {
+        repliesAwaitingFsync.dropAllOfPeriod(0);
+        repliesAwaitingDiskSpace.dropAllOfPeriod(0);
     }
 }

@@ -11,44 +11,44 @@ import java.util.concurrent.TimeUnit;
 /// Renewed by the thread that receives the master's messages. Any thread may read it.
 public final class Lease {
     /// The longest lease. It delays a failover by up to this time.
-    public static final int MS = 100;
+    public static final int DURATION_MS_MAX = 100;
 
     private final MonotonicClock clock;
-    private volatile long endNs;
+    private volatile long expiresAtNs;
     private volatile long lastMessageAtNs;
 
     /// Starts with a full lease, because the node may have granted one before its restart.
     public Lease(MonotonicClock clock) {
         this.clock = clock;
-        this.endNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(MS);
+        this.expiresAtNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(DURATION_MS_MAX);
         this.lastMessageAtNs = clock.nowNs();
     }
 
     /// Called before a message of the master is acknowledged.
-    public void received(long heardAtNs) {
+    public void noteMasterMessage(long heardAtNs) {
         lastMessageAtNs = heardAtNs;
     }
 
     /// The time since the last message of a master, or since the start.
-    public long silenceMs() {
+    public long sinceLastMessageMs() {
         return TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - lastMessageAtNs);
     }
 
     /// Extends the lease at the master's request.
     ///
     /// @param heardAtNs when the master's message arrived
-    /// @param milliseconds the duration that the master asks for
-    public void renew(long heardAtNs, int milliseconds) {
-        long untilNs = heardAtNs + TimeUnit.MILLISECONDS.toNanos(Math.min(milliseconds, MS));
-        if (untilNs - endNs > 0) {
-            endNs = untilNs;
+    /// @param durationMs the duration that the master asks for
+    public void renew(long heardAtNs, int durationMs) {
+        long untilNs = heardAtNs + TimeUnit.MILLISECONDS.toNanos(Math.min(durationMs, DURATION_MS_MAX));
+        if (untilNs - expiresAtNs > 0) {
+            expiresAtNs = untilNs;
         }
     }
 
     /// Waits until the lease has expired. Until then, a master that does not know of a new epoch may still answer
     /// reads.
-    void awaitEnd() {
-        for (long leftNs = endNs - clock.nowNs(); leftNs > 0; leftNs = endNs - clock.nowNs()) {
+    void awaitExpiry() {
+        for (long leftNs = expiresAtNs - clock.nowNs(); leftNs > 0; leftNs = expiresAtNs - clock.nowNs()) {
             clock.parkNs(this, leftNs);
         }
     }

@@ -13,54 +13,54 @@ import org.jspecify.annotations.Nullable;
 /// write. Replies in strict mode need no lease, because replicas confirm each of them. Safe for any thread.
 public final class LeaseGate implements ReplyGate {
     private final WriteLease lease;
-    private final StrictGate first;
-    private final HeldReplies held;
+    private final StrictGate strictGate;
+    private final HeldReplies heldReplies;
 
     /// Increases whenever the held replies are dropped.
-    private final AtomicLong generation = new AtomicLong(1);
+    private final AtomicLong dropGeneration = new AtomicLong(1);
 
-    /// @param first decides what a reply waits for before the lease is checked
-    public LeaseGate(WriteLease lease, StrictGate first) {
+    /// @param strictGate decides what a reply waits for before the lease is checked
+    public LeaseGate(WriteLease lease, StrictGate strictGate) {
         this.lease = lease;
-        this.first = first;
-        this.held = new HeldReplies((_, _) -> lease.allowsReply());
+        this.strictGate = strictGate;
+        this.heldReplies = new HeldReplies((_, _) -> lease.allowsReply());
     }
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
         boolean hasWritten = session.replyDependencies().takeHasWritten();
-        var before = first.sendConditionFor(session);
-        return hasWritten && lease.isNeeded() && !isStrict(session) ? afterWrite(before) : before;
+        var before = strictGate.sendConditionFor(session);
+        return hasWritten && lease.isNeeded() && !isStrict(session) ? withLeaseCondition(before) : before;
     }
 
     @Override
     public boolean repliesAfterReplicationSend(Session session) {
-        return session.replyDependencies().hasWritten() && first.repliesBeforeReplication() && !isStrict(session);
+        return session.replyDependencies().hasWritten() && strictGate.repliesBeforeReplication() && !isStrict(session);
     }
 
     private boolean isStrict(Session session) {
-        return first.config().isStrict() && session.replyDependencies().isStrict();
+        return strictGate.config().isStrict() && session.replyDependencies().isStrict();
     }
 
-    private @Nullable Condition afterWrite(@Nullable Condition before) {
-        if (before == null && lease.allowsReply()) {
+    private @Nullable Condition withLeaseCondition(@Nullable Condition strictCondition) {
+        if (strictCondition == null && lease.allowsReply()) {
             return null;
         }
-        var renewal = held.reply(generation.get(), 0, 0);
-        return before == null ? renewal : new Both(before, renewal);
+        var renewal = heldReplies.newCondition(dropGeneration.get(), 0, 0);
+        return strictCondition == null ? renewal : new Both(strictCondition, renewal);
     }
 
     /// Sends the held replies if the lease was renewed.
-    public void release() {
-        held.release();
+    public void releaseHeldReplies() {
+        heldReplies.releaseSafeReplies();
     }
 
     /// Called about once a second, or more often.
-    public void tick() {
-        if (lease.tick()) {
-            held.release();
+    public void releaseOrDropHeldReplies() {
+        if (lease.renewIfDue()) {
+            heldReplies.releaseSafeReplies();
         } else {
-            held.loseAll(generation.getAndIncrement());
+            heldReplies.dropAllOfPeriod(dropGeneration.getAndIncrement());
         }
     }
 

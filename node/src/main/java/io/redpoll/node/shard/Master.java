@@ -4,42 +4,42 @@ package io.redpoll.node.shard;
 ///
 /// @param id empty if only an address is known
 /// @param usesPsync whether the master is a Redis server
-/// @param mayReplace whether the master's data may replace any data here, because an operator named this master
-public record Master(String id, String host, int port, boolean usesPsync, boolean mayReplace) {
+/// @param mayReplaceData whether the master's data may replace any data here, because an operator named this master
+public record Master(String id, String host, int port, boolean usesPsync, boolean mayReplaceData) {
     /// A master as REPLICAOF names it: by its address.
-    public static Master at(String host, int port) {
+    public static Master atAddress(String host, int port) {
         return new Master("", host, port, false, true);
     }
 
     /// A node that a sentinel, the cluster map or FAILOVER has named.
-    public static Master node(String id, String host, int port) {
+    public static Master ofNode(String id, String host, int port) {
         return new Master(id, host, port, false, false);
     }
 
     /// A node at another address, with the same permission to replace the data here.
     public Master movedTo(String otherHost, int otherPort) {
-        return new Master("", otherHost, otherPort, false, mayReplace);
+        return new Master("", otherHost, otherPort, false, mayReplaceData);
     }
 
-    public Master withId(String known) {
-        return new Master(known, host, port, usesPsync, mayReplace);
+    public Master withId(String nodeId) {
+        return new Master(nodeId, host, port, usesPsync, mayReplaceData);
     }
 
     public Master asRedisServer() {
-        return new Master("", host, port, true, mayReplace);
+        return new Master("", host, port, true, mayReplaceData);
     }
 
     /// Whether both masters have the same address. Other fields may differ, because we learn only after connecting
     /// whether an address belongs to a Redis server.
-    public boolean isAt(Master other) {
+    public boolean hasSameAddress(Master other) {
         return host.equals(other.host) && port == other.port;
     }
 
-    Master replacing() {
+    Master withDataReplacement() {
         return new Master(id, host, port, usesPsync, true);
     }
 
-    public Master withoutReplacing() {
+    public Master withoutDataReplacement() {
         return new Master(id, host, port, usesPsync, false);
     }
 

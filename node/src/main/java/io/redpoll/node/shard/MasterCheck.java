@@ -26,21 +26,21 @@ import org.jspecify.annotations.Nullable;
 /// has saved its data.
 public final class MasterCheck {
     /// The reason given when a node refuses to follow its own replica.
-    public static final String REPLICATION_CYCLE =
+    public static final String REPLICATION_CYCLE_REASON =
             "it is a replica of this node, so neither of the two has a master. Send REPLICAOF NO ONE to the one that should be the master";
 
     private static final int CHAIN_LENGTH_MAX = 256;
 
     private final NodeIdentity identity;
     private final Journal journal;
-    private final LongSupplier keys;
+    private final LongSupplier keyCount;
     private final boolean isInCluster;
 
-    /// @param keys returns the number of keys on this node
-    public MasterCheck(NodeIdentity identity, Journal journal, LongSupplier keys, boolean isInCluster) {
+    /// @param keyCount returns the number of keys on this node
+    public MasterCheck(NodeIdentity identity, Journal journal, LongSupplier keyCount, boolean isInCluster) {
         this.identity = identity;
         this.journal = journal;
-        this.keys = keys;
+        this.keyCount = keyCount;
         this.isInCluster = isInCluster;
     }
 
@@ -64,44 +64,46 @@ public final class MasterCheck {
     /// @param history the epoch table of the master's journal
     /// @param mayReplace whether an operator overrides the rules
     /// @return the reason for refusing the master; null if it is accepted
-    public @Nullable String accept(Welcome welcome, EpochTable history, Master master, boolean mayReplace)
-            throws IOException {
+    public @Nullable String acceptOrRefusalReason(
+            Welcome welcome, EpochTable history, Master master, boolean mayReplace) throws IOException {
         if (welcome.getMasterId().equals(identity.nodeId())) {
             return "it is this node";
         }
         if (welcome.getUpstreamList().contains(identity.nodeId())) {
-            return REPLICATION_CYCLE;
+            return REPLICATION_CYCLE_REASON;
         }
         if (mayReplace) {
             return null;
         }
         if (welcome.getEpoch() < identity.promisedEpoch()) {
-            return olderEpoch(welcome);
+            return olderEpochReason(welcome);
         }
-        var risk = riskToData(welcome, history);
+        var risk = dataLossReason(welcome, history);
         if (risk != null) {
-            return risk + ". The data here is kept. " + advice(master);
+            return risk + ". The data here is kept. " + operatorAdvice(master);
         }
-        identity.join(welcome.getShardId());
-        identity.promise(welcome.getEpoch(), coordinatorOf(history));
+        identity.joinShard(welcome.getShardId());
+        identity.promiseEpoch(welcome.getEpoch(), coordinatorOf(history));
         return null;
     }
 
     /// The reason for a refusal that an operator could override; null if there is none.
-    public @Nullable String dataLoss(Welcome welcome, EpochTable history) {
+    public @Nullable String overridableRefusalReason(Welcome welcome, EpochTable history) {
         if (welcome.getMasterId().equals(identity.nodeId())
                 || welcome.getUpstreamList().contains(identity.nodeId())) {
             return null;
         }
-        return welcome.getEpoch() < identity.promisedEpoch() ? olderEpoch(welcome) : riskToData(welcome, history);
+        return welcome.getEpoch() < identity.promisedEpoch()
+                ? olderEpochReason(welcome)
+                : dataLossReason(welcome, history);
     }
 
     /// Whether the master is of a shard that this node has left because of REPLICAOF.
     boolean isOfFormerShard(Welcome welcome) {
-        return !isInCluster && identity.mayReturnTo(welcome.getShardId());
+        return !isInCluster && identity.mayReturnToShard(welcome.getShardId());
     }
 
-    private String olderEpoch(Welcome welcome) {
+    private String olderEpochReason(Welcome welcome) {
         return "it is the master in epoch " + welcome.getEpoch() + ", and epoch " + identity.promisedEpoch()
                 + " is promised";
     }
@@ -113,7 +115,7 @@ public final class MasterCheck {
     }
 
     /// Tells the operator what to do about a refused master. A cluster does not allow REPLICAOF.
-    private String advice(Master master) {
+    private String operatorAdvice(Master master) {
         return isInCluster
                 ? "To follow this master anyway, stop this node, save the data if you need it, and start the node with an empty directory"
                 : "REPLICAOF %s %d here discards the data; REPLICAOF NO ONE here makes this node the master"
@@ -127,8 +129,8 @@ public final class MasterCheck {
     }
 
     /// Returns why following the master could lose data of this node; null if it cannot.
-    private @Nullable String riskToData(Welcome welcome, EpochTable history) {
-        long keysHere = keys.getAsLong();
+    private @Nullable String dataLossReason(Welcome welcome, EpochTable history) {
+        long keysHere = keyCount.getAsLong();
         if (!identity.shardId().isEmpty() && !identity.shardId().equals(welcome.getShardId()) && keysHere > 0) {
             return "it is of shard " + welcome.getShardId() + ", the data here of shard " + identity.shardId();
         }
@@ -139,9 +141,12 @@ public final class MasterCheck {
         // A master that restarted from an old file began its epoch without an election, so a newer epoch alone
         // does not prove that it was elected.
         boolean isElectedSince =
-                welcome.getEpoch() > epoch && !coordinatorOf(history).endsWith(EpochTables.FROM_SNAPSHOT);
+                welcome.getEpoch() > epoch && !coordinatorOf(history).endsWith(EpochTables.FROM_SNAPSHOT_SUFFIX);
         long common = commonOffset(history);
-        if (common > 0 && common < journal.end() && !isElectedSince && EpochTables.isFromSnapshot(history, common)) {
+        if (common > 0
+                && common < journal.end()
+                && !isElectedSince
+                && EpochTables.isSnapshotRestartAt(history, common)) {
             return "it was restarted from a file that is older than the data here, which has %d more bytes of writes"
                     .formatted(journal.end() - common);
         }

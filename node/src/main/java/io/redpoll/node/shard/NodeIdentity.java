@@ -15,18 +15,18 @@ public final class NodeIdentity {
 
     private final Path directory;
     private final Disk disk;
-    private final boolean isNew;
+    private final boolean startedWithoutShard;
     private volatile NodeState state;
     private volatile String replacedShardId = "";
 
-    /// The shards that this node has left by [#adopt], since it started or was last a master.
+    /// The shards that this node has left by [#adoptShardAndEpoch], since it started or was last a master.
     private final Set<String> formerShards = new HashSet<>();
 
     private NodeIdentity(Path directory, Disk disk, NodeState state) {
         this.directory = directory;
         this.disk = disk;
         this.state = state;
-        this.isNew = state.shardId().isEmpty();
+        this.startedWithoutShard = state.shardId().isEmpty();
     }
 
     /// Reads the identity from the directory, or creates a new one if there is none.
@@ -39,8 +39,8 @@ public final class NodeIdentity {
     }
 
     /// Whether the node had never been in a shard when this process started.
-    public boolean isNew() {
-        return isNew;
+    public boolean startedWithoutShard() {
+        return startedWithoutShard;
     }
 
     /// The id of this node's shard; empty if the node belongs to no shard.
@@ -62,14 +62,14 @@ public final class NodeIdentity {
     }
 
     /// Promises to refuse all epochs older than this one. An existing promise of the same or a newer epoch stays.
-    public synchronized void promise(long epoch, String coordinator) throws IOException {
+    public synchronized void promiseEpoch(long epoch, String coordinator) throws IOException {
         if (epoch > state.promisedEpoch()) {
             save(state.withPromise(epoch, coordinator));
         }
     }
 
     /// Makes the node a member of a shard, unless it already is one. A promise made in another shard is discarded.
-    public synchronized void join(String shard) throws IOException {
+    public synchronized void joinShard(String shard) throws IOException {
         if (state.shardId().equals(shard)) {
             return;
         }
@@ -80,7 +80,7 @@ public final class NodeIdentity {
     }
 
     /// Removes the node from its shard, so that it is like a new node.
-    public synchronized void leave() throws IOException {
+    public synchronized void leaveShard() throws IOException {
         save(state.withShard("").withPromise(0, ""));
     }
 
@@ -91,7 +91,7 @@ public final class NodeIdentity {
     }
 
     /// Joins the shard and the epoch of a master that an operator has named. Earlier promises do not count.
-    public synchronized void adopt(String shard, long epoch, String coordinator) throws IOException {
+    public synchronized void adoptShardAndEpoch(String shard, long epoch, String coordinator) throws IOException {
         var adopted = state.withShard(shard).withPromise(epoch, coordinator);
         if (!state.shardId().equals(shard)) {
             replacedShardId = state.shardId();
@@ -105,7 +105,7 @@ public final class NodeIdentity {
     }
 
     /// Whether this node has left the shard because of REPLICAOF, and has only copied other masters since.
-    synchronized boolean mayReturnTo(String shard) {
+    synchronized boolean mayReturnToShard(String shard) {
         return formerShards.contains(shard) && !shard.equals(state.shardId());
     }
 

@@ -11,7 +11,7 @@ import java.util.function.Predicate;
 /// voters: replicas that take part in elections. Safe for any thread.
 public final class Quorum {
     /// After a client has waited for acknowledgements, replicas send them at once for this long.
-    private static final long PROMPT_ACKS_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long IMMEDIATE_ACKS_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// A node that follows this one.
     public interface Member {
@@ -26,7 +26,7 @@ public final class Quorum {
         void confirm(long atNs);
 
         /// Disconnects the replica. It stops counting as online at once.
-        void end(String reason);
+        void disconnect(String reason);
     }
 
     private final List<Member> members = new CopyOnWriteArrayList<>();
@@ -35,13 +35,13 @@ public final class Quorum {
     private volatile boolean isStrict;
 
     /// When a client last began to wait for acknowledgements.
-    private volatile long awaitedAtNs;
+    private volatile long lastAckWaitAtNs;
 
     /// Adds a replica. If it has reconnected, the new connection replaces the old one.
     public void add(Member member) {
         for (var other : members) {
             if (other.nodeId().equals(member.nodeId())) {
-                other.end("the replica has connected again");
+                other.disconnect("the replica has connected again");
             }
         }
         members.add(member);
@@ -52,7 +52,7 @@ public final class Quorum {
     }
 
     /// Sets the rule that decides, by node ID, which nodes take part in elections of this shard.
-    public void voters(Predicate<String> rule) {
+    public void setVoterRule(Predicate<String> rule) {
         isVoter = rule;
     }
 
@@ -60,16 +60,16 @@ public final class Quorum {
         return member.isOnline() && isVoter.test(member.nodeId());
     }
 
-    private static long end(Member member, Durability durability) {
+    private static long ackedPosition(Member member, Durability durability) {
         var progress = member.progress();
-        return durability == Durability.DISK ? progress.durable() : progress.received();
+        return durability == Durability.DISK ? progress.durablePosition() : progress.receivedPosition();
     }
 
     /// How many voters have the journal up to a position.
-    int holders(long position, Durability durability) {
+    int countVotersWithPosition(long position, Durability durability) {
         int count = 0;
         for (var member : members) {
-            long end = end(member, durability);
+            long end = ackedPosition(member, durability);
             count += end > 0 && end >= position && isVoter(member) ? 1 : 0;
         }
         return count;
@@ -77,41 +77,42 @@ public final class Quorum {
 
     /// The IDs of the replicas, voters or not, that have the journal up to a position, and have said so in answer
     /// to a message that was sent at `atNs` or later. The replica may have deleted its data since an older one.
-    List<String> holdersSince(long atNs, long position, Durability durability) {
+    List<String> replicaIdsWithPositionSince(long atNs, long position, Durability durability) {
         return members.stream()
                 .filter(member -> member.isOnline()
                         && member.progress().confirmedAtNs() - atNs >= 0
-                        && end(member, durability) >= position)
+                        && ackedPosition(member, durability) >= position)
                 .map(Member::nodeId)
                 .toList();
     }
 
     /// How many voters have answered since a time and store the journal as strict mode requires.
-    public int answeringVoters(long sinceNs, StrictConfig config) {
-        return answering(sinceNs, config, this::isVoter);
+    public int countAnsweringVoters(long sinceNs, StrictConfig config) {
+        return countAnswering(sinceNs, config, this::isVoter);
     }
 
-    /// Like [#answeringVoters], but includes the replicas that are not voters yet.
-    public int answeringReplicas(long sinceNs, StrictConfig config) {
-        return answering(sinceNs, config, Member::isOnline);
+    /// Like [#countAnsweringVoters], but includes the replicas that are not voters yet.
+    public int countAnsweringReplicas(long sinceNs, StrictConfig config) {
+        return countAnswering(sinceNs, config, Member::isOnline);
     }
 
-    private int answering(long sinceNs, StrictConfig config, Predicate<Member> counts) {
+    private int countAnswering(long sinceNs, StrictConfig config, Predicate<Member> filter) {
         int count = 0;
         for (var member : members) {
-            boolean answers = member.progress().heardAtNs() - sinceNs >= 0 && end(member, config.durability()) > 0;
-            count += answers && counts.test(member) ? 1 : 0;
+            boolean answers =
+                    member.progress().heardAtNs() - sinceNs >= 0 && ackedPosition(member, config.durability()) > 0;
+            count += answers && filter.test(member) ? 1 : 0;
         }
         return count;
     }
 
-    /// Whether at least `nodes` voters have confirmed that they still followed this node at `atNs` or later.
-    boolean isConfirmed(long atNs, int nodes) {
+    /// Whether at least `votersMin` voters have confirmed that they still followed this node at `atNs` or later.
+    boolean isConfirmedByVoters(long atNs, int votersMin) {
         int count = 0;
         for (var member : members) {
             count += member.progress().confirmedAtNs() - atNs >= 0 && isVoter(member) ? 1 : 0;
         }
-        return count >= nodes;
+        return count >= votersMin;
     }
 
     /// Asks all nodes whether they still follow this one.
@@ -128,22 +129,22 @@ public final class Quorum {
         return leaseMs;
     }
 
-    void leaseMs(int milliseconds) {
+    void setLeaseMs(int milliseconds) {
         leaseMs = milliseconds;
     }
 
     /// Makes the replicas acknowledge what they have, and their next messages, at once.
     public void askForAcknowledgements(long nowNs) {
-        boolean wasAwaited = needsPromptAcks(nowNs);
-        awaitedAtNs = nowNs;
+        boolean wasAwaited = needsImmediateAcks(nowNs);
+        lastAckWaitAtNs = nowNs;
         if (!wasAwaited) {
             confirm(nowNs);
         }
     }
 
     /// Whether replies wait for the replicas, which must then acknowledge each message at once.
-    boolean needsPromptAcks(long nowNs) {
-        return isStrict || Math.abs(nowNs - awaitedAtNs) < PROMPT_ACKS_NS;
+    boolean needsImmediateAcks(long nowNs) {
+        return isStrict || Math.abs(nowNs - lastAckWaitAtNs) < IMMEDIATE_ACKS_PERIOD_NS;
     }
 
     boolean isEmpty() {

@@ -12,10 +12,10 @@ import java.util.concurrent.atomic.AtomicLong;
 /// that time. Safe for any thread.
 public final class ReplicaProgress {
     /// Subtracted from the current time to get an initial time that is earlier than anything a client waits for.
-    private static final long NEVER_NS = TimeUnit.HOURS.toNanos(1);
+    private static final long DISTANT_PAST_NS = TimeUnit.HOURS.toNanos(1);
 
-    private volatile long received;
-    private volatile long durable;
+    private volatile long receivedPosition;
+    private volatile long durablePosition;
     private volatile boolean isDiskFull;
     private volatile long heardAtNs;
 
@@ -23,26 +23,26 @@ public final class ReplicaProgress {
     private volatile long confirmedAtNs;
 
     /// The send time of the last message that needs an acknowledgement.
-    private volatile long askedAtNs;
+    private volatile long ackRequestSentAtNs;
 
     /// The latest time at which a reply to a client began to wait for this replica's acknowledgement.
-    private final AtomicLong confirmFromNs;
+    private final AtomicLong confirmationWantedAtNs;
 
     public ReplicaProgress(long nowNs) {
         heardAtNs = nowNs;
-        confirmedAtNs = nowNs - NEVER_NS;
-        askedAtNs = confirmedAtNs;
-        confirmFromNs = new AtomicLong(confirmedAtNs);
+        confirmedAtNs = nowNs - DISTANT_PAST_NS;
+        ackRequestSentAtNs = confirmedAtNs;
+        confirmationWantedAtNs = new AtomicLong(confirmedAtNs);
     }
 
     /// The journal position up to which the replica has acknowledged all records.
-    public long received() {
-        return received;
+    public long receivedPosition() {
+        return receivedPosition;
     }
 
     /// The journal position up to which the replica has all records on disk.
-    public long durable() {
-        return durable;
+    public long durablePosition() {
+        return durablePosition;
     }
 
     public boolean isDiskFull() {
@@ -54,7 +54,7 @@ public final class ReplicaProgress {
     }
 
     /// Counts the replica as connected, without an acknowledgement.
-    public void heard(long nowNs) {
+    public void markHeard(long nowNs) {
         heardAtNs = nowNs;
     }
 
@@ -64,29 +64,29 @@ public final class ReplicaProgress {
     }
 
     /// Called when the replica continues from a position that both journals have.
-    public void resumedAt(long position) {
-        received = position;
+    public void onResumed(long position) {
+        receivedPosition = position;
     }
 
     /// Requests an acknowledgement of a message that is sent after this time.
     public void confirm(long atNs) {
-        confirmFromNs.accumulateAndGet(atNs, (known, asked) -> asked - known > 0 ? asked : known);
+        confirmationWantedAtNs.accumulateAndGet(atNs, (known, asked) -> asked - known > 0 ? asked : known);
     }
 
     /// Whether a message must be sent now to get an acknowledgement. Only one such message is in flight at a time; the
     /// next message covers all confirmations that were requested meanwhile.
     public boolean isConfirmationDue() {
-        return confirmFromNs.get() - askedAtNs > 0 && confirmedAtNs - askedAtNs >= 0;
+        return confirmationWantedAtNs.get() - ackRequestSentAtNs > 0 && confirmedAtNs - ackRequestSentAtNs >= 0;
     }
 
     /// Called before sending a message that the replica will acknowledge.
-    public void asked(long atNs) {
-        askedAtNs = atNs;
+    public void markAckRequestSent(long atNs) {
+        ackRequestSentAtNs = atNs;
     }
 
-    public void acknowledged(Ack ack, long nowNs) {
-        received = ack.getReceived();
-        durable = ack.getDurable();
+    public void onAck(Ack ack, long nowNs) {
+        receivedPosition = ack.getReceived();
+        durablePosition = ack.getDurable();
         if (isDiskFull != ack.getDiskFull()) {
             isDiskFull = ack.getDiskFull();
         }

@@ -12,32 +12,33 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
 
     /// Removes the writes after a position.
     ///
-    /// @param common the position up to which both journals are the same
+    /// @param commonOffset the position up to which both journals are the same
     /// @param isFullSync whether a full resynchronization follows, which replaces the rest
-    /// @param isUnusable whether the data here is already known to need a full resynchronization
+    /// @param isDataUnusable whether the data here is already known to need a full resynchronization
     /// @return false if the writes are still in the data, and no file keeps them
-    boolean run(long common, boolean isFullSync, boolean isUnusable) throws IOException, InterruptedException {
+    boolean run(long commonOffset, boolean isFullSync, boolean isDataUnusable)
+            throws IOException, InterruptedException {
         long end = journal.end();
-        if (common >= end || journal.epochs().starts().isEmpty() || (isFullSync && node.keys() == 0)) {
+        if (commonOffset >= end || journal.epochs().starts().isEmpty() || (isFullSync && node.keys() == 0)) {
             return true;
         }
-        if (isFullSync && common == 0) {
+        if (isFullSync && commonOffset == 0) {
             LOG.log(
                     Level.WARNING,
                     "This node has no replication history in common with {0}: a full resynchronization replaces its data",
                     master);
             return true;
         }
-        if (!isUnusable && node.cutTo(common)) {
+        if (!isDataUnusable && node.cutTo(commonOffset)) {
             return true;
         }
         LOG.log(
                 Level.WARNING,
                 "{0} bytes of writes after position {1} never reached the new master, {2}, and are lost: no file keeps"
                         + " them, and the next full resynchronization removes them",
-                new Object[] {Long.toString(end - common), Long.toString(common), master});
-        if (!isUnusable) {
-            node.countLost(end - common);
+                new Object[] {Long.toString(end - commonOffset), Long.toString(commonOffset), master});
+        if (!isDataUnusable) {
+            node.countLost(end - commonOffset);
         }
         return false;
     }

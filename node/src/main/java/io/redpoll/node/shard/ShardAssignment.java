@@ -22,7 +22,7 @@ public final class ShardAssignment {
     private final Master self;
 
     /// Whether this node is configured for a cluster, but is missing from the cluster map.
-    private boolean isUnknown;
+    private boolean isMissingFromMap;
 
     public ShardAssignment(ShardRole role, ShardRole.Effects effects) {
         this.role = role;
@@ -35,11 +35,11 @@ public final class ShardAssignment {
     public void apply(SlotMap map) {
         var shard = map.shardOfNode(identity.nodeId());
         if (shard == null) {
-            noteThatUnknown(map);
+            warnOnceMissingFromMap(map);
             return;
         }
-        if (isUnknown) {
-            isUnknown = false;
+        if (isMissingFromMap) {
+            isMissingFromMap = false;
             LOG.log(Level.INFO, "This node is in the cluster map now, as a node of {0}", shard.getName());
         }
         try {
@@ -57,21 +57,21 @@ public final class ShardAssignment {
         if (role.isOfOtherShard(shard.getId()) && (effects.keys() == 0 || isFirstMasterOf(shard))) {
             changeShard(shard);
         }
-        role.joinIfNew(shard.getId());
-        var master = map.master(shard);
+        role.joinShardIfUnassigned(shard.getId());
+        var master = map.masterOf(shard);
         if (master == null || master.getId().equals(identity.nodeId())) {
             becomeMasterIfAlone(map);
             return;
         }
-        var target = Master.node(master.getId(), master.getHost(), master.getPeerPort());
-        if (role.isOfOtherShard(shard.getId()) && hasCopyOf(map.shard(identity.shardId()))) {
-            role.followAssigned(target.replacing());
+        var target = Master.ofNode(master.getId(), master.getHost(), master.getPeerPort());
+        if (role.isOfOtherShard(shard.getId()) && isRedundantReplicaOf(map.shard(identity.shardId()))) {
+            role.followAssigned(target.withDataReplacement());
             return;
         }
-        var refusal = role.refuseFollow(shard.getId(), shard.getEpoch(), target);
+        var refusal = role.followRefusalReason(shard.getId(), shard.getEpoch(), target);
         if (refusal == null) {
-            boolean hasFormerData = effects.keys() > 0 && hasCopyOf(map.shard(role.formerShardOfJournal()));
-            role.followAssigned(hasFormerData ? target.replacing() : target);
+            boolean hasFormerData = effects.keys() > 0 && isRedundantReplicaOf(map.shard(role.formerShardOfJournal()));
+            role.followAssigned(hasFormerData ? target.withDataReplacement() : target);
         } else {
             LOG.log(Level.INFO, "Not following {0}, the master in the cluster map: {1}", new Object[] {target, refusal
             });
@@ -80,8 +80,10 @@ public final class ShardAssignment {
 
     /// Makes this node the master without an election, if it has all slots and has never met another node.
     private void becomeMasterIfAlone(SlotMap map) throws IOException {
-        if (map.version() == 0 && map.assignedSlots() == HashSlot.COUNT && !role.isMaster()) {
-            role.becomeMaster(role.nextEpoch(), EpochTables.withShard(role.ownCoordinator(), identity.shardId()));
+        if (map.version() == 0 && map.assignedSlotCount() == HashSlot.COUNT && !role.isMaster()) {
+            role.becomeMaster(
+                    role.nextEpoch(),
+                    EpochTables.coordinatorWithShardId(role.newOwnCoordinatorName(), identity.shardId()));
         }
     }
 
@@ -101,15 +103,15 @@ public final class ShardAssignment {
         }
         effects.stopFollowing();
         if (keepsKeys || effects.keys() == 0) { // checked again after the last write has ended
-            identity.join(next.getId());
+            identity.joinShard(next.getId());
             effects.caughtUp(false);
         }
     }
 
     /// Whether this node was a replica in a shard that has a master. If so, its data is only a copy and may be replaced
     /// by that of another shard. If the former shard is not in the map, the data here may be the last copy.
-    private boolean hasCopyOf(@Nullable ShardEntry former) {
-        return !role.isMaster() && former != null && former.getEpoch() > 0;
+    private boolean isRedundantReplicaOf(@Nullable ShardEntry formerShard) {
+        return !role.isMaster() && formerShard != null && formerShard.getEpoch() > 0;
     }
 
     /// Whether the map does not tell who is the master of this node's shard: either it names this node, which is
@@ -121,7 +123,7 @@ public final class ShardAssignment {
         if (shard == null) {
             return false;
         }
-        var master = map.master(shard);
+        var master = map.masterOf(shard);
         return shard.getMaster().equals(identity.nodeId())
                 || shard.getEpoch() < identity.promisedEpoch()
                 || (master != null && hasAddress(master, self));
@@ -136,11 +138,11 @@ public final class ShardAssignment {
                         && !shard.getJoiningList().contains(nodeId));
     }
 
-    private void noteThatUnknown(SlotMap map) {
-        if (isUnknown || map.nodes().isEmpty()) {
+    private void warnOnceMissingFromMap(SlotMap map) {
+        if (isMissingFromMap || map.nodes().isEmpty()) {
             return;
         }
-        isUnknown = true;
+        isMissingFromMap = true;
         var former =
                 map.nodes().stream().filter(other -> hasAddress(other, self)).findFirst();
         if (former.isPresent()) {

@@ -41,7 +41,7 @@ public final class ShardRole {
     private static final int SHARD_ID_BYTES = 20;
 
     /// The reason why a node does not become the master during its shutdown.
-    public static final String ENDING = "this node is shutting down";
+    public static final String SHUTTING_DOWN_REASON = "this node is shutting down";
 
     /// The rest of the node: the state that the rules need, and the actions to take when the role changes.
     /// None of its methods calls the role back.
@@ -82,7 +82,7 @@ public final class ShardRole {
         void beforeEpoch(long epoch) throws IOException;
 
         /// Runs a change of the journal that holds no slot lock. No snapshot begins meanwhile.
-        default void betweenSnapshots(Runnable change) {
+        default void runBetweenSnapshots(Runnable change) {
             change.run();
         }
 
@@ -110,15 +110,15 @@ public final class ShardRole {
     private final NodeIdentity identity;
     private final Master self;
     private final Journal journal;
-    private final ServingState state;
-    private final StrictAgreement agreement;
+    private final ServingState servingState;
+    private final StrictAgreement strictAgreement;
     private final Lease lease;
     private final RandomGenerator random;
 
     /// Distinguishes this process from an earlier one with the same directory.
     private final long incarnation;
 
-    private long masterPeriods;
+    private long masterPeriodCount;
 
     /// @param self the id and address under which other nodes would follow this node
     /// @param lease the lease that this node grants to its master
@@ -128,8 +128,8 @@ public final class ShardRole {
             NodeIdentity identity,
             Master self,
             Journal journal,
-            ServingState state,
-            StrictAgreement agreement,
+            ServingState servingState,
+            StrictAgreement strictAgreement,
             Lease lease,
             RandomGenerator random) {
         this.effects = effects;
@@ -137,12 +137,12 @@ public final class ShardRole {
         this.identity = identity;
         this.self = self;
         this.journal = journal;
-        this.state = state;
-        this.agreement = agreement;
+        this.servingState = servingState;
+        this.strictAgreement = strictAgreement;
         this.lease = lease;
         this.random = random;
         this.incarnation = random.nextLong();
-        state.restrict(ServingState.REPLICA);
+        servingState.restrict(ServingState.REPLICA);
     }
 
     NodeIdentity identity() {
@@ -158,7 +158,7 @@ public final class ShardRole {
         return masterState.isMaster();
     }
 
-    public boolean isMaster(long epoch) {
+    public boolean isMasterInEpoch(long epoch) {
         return isMaster() && masterEpoch() == epoch;
     }
 
@@ -175,7 +175,7 @@ public final class ShardRole {
     /// The former shard in a cluster whose journal this node still has; empty if there is none. That is also so after
     /// a crash, if the append-only file did not have the data of the new shard yet.
     String formerShardOfJournal() {
-        return EpochTables.otherShard(journal.epochs(), identity.shardId());
+        return EpochTables.foreignShardOfLastEpoch(journal.epochs(), identity.shardId());
     }
 
     /// An epoch that is newer than every epoch that this node knows.
@@ -186,23 +186,23 @@ public final class ShardRole {
     /// The name of this node as the coordinator of an epoch. The name is different after each start: after a crash,
     /// the journal on disk may be shorter than what replicas have received, and replicas must not mistake new
     /// records at those positions for the old ones.
-    public String ownCoordinator() {
+    public String newOwnCoordinatorName() {
         return identity.nodeId() + "/" + Long.toHexString(random.nextLong());
     }
 
     /// Promises an epoch: from now on, older ones are refused. The promise is on disk before the reply, and no
     /// write of an older epoch is accepted or applied after it.
-    public PromiseReply promise(PromiseRequest request) throws IOException {
-        var refusal = refusePromise(request);
+    public PromiseReply promiseEpoch(PromiseRequest request) throws IOException {
+        var refusal = promiseRefusalReason(request);
         if (refusal == null && !isPromisedTo(request.getEpoch(), request.getCoordinator())) {
             effects.holdCommands();
             if (isMaster()) {
                 stepDown("epoch " + request.getEpoch() + " was promised");
             }
             effects.stopFollowing();
-            refusal = refusePromise(request);
+            refusal = promiseRefusalReason(request);
             if (refusal == null) {
-                grant(request);
+                grantPromise(request);
             }
             effects.promised();
         }
@@ -210,7 +210,7 @@ public final class ShardRole {
                 .setGranted(refusal == null)
                 .setReason(refusal == null ? "" : refusal)
                 .setPromisedEpoch(identity.promisedEpoch())
-                .setPosition(EpochTables.position(journal))
+                .setPosition(EpochTables.endPosition(journal))
                 .setCaughtUp(effects.isCaughtUp())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
@@ -219,10 +219,10 @@ public final class ShardRole {
                 .build();
     }
 
-    private void grant(PromiseRequest request) throws IOException {
-        lease.awaitEnd();
-        joinIfNew(request.getShardId());
-        identity.promise(request.getEpoch(), request.getCoordinator());
+    private void grantPromise(PromiseRequest request) throws IOException {
+        lease.awaitExpiry();
+        joinShardIfUnassigned(request.getShardId());
+        identity.promiseEpoch(request.getEpoch(), request.getCoordinator());
         LOG.log(
                 Level.INFO,
                 "Election: promised epoch {0} to {1} at journal position {2}; masters of older epochs are refused from now on",
@@ -230,7 +230,7 @@ public final class ShardRole {
                 });
     }
 
-    private @Nullable String refusePromise(PromiseRequest request) {
+    private @Nullable String promiseRefusalReason(PromiseRequest request) {
         if (!EpochTable.isStorable(request.getEpoch(), request.getCoordinator())
                 || !Epochs.isPlausible(request.getEpoch())
                 || !Ids.isValid(request.getShardId())) {
@@ -254,22 +254,22 @@ public final class ShardRole {
         return !shard.isEmpty() && !identity.shardId().isEmpty() && !shard.equals(identity.shardId());
     }
 
-    void joinIfNew(String shard) throws IOException {
+    void joinShardIfUnassigned(String shard) throws IOException {
         if (!shard.isEmpty() && identity.shardId().isEmpty()) {
-            identity.join(shard);
+            identity.joinShard(shard);
         }
     }
 
     /// Makes this node the master, if it has promised the epoch to the requesting coordinator and its data has not
     /// changed since that promise.
     public LeadReply becomeMaster(LeadRequest request) throws IOException {
-        var refusal = refusePromotion(request);
-        if (refusal == null && !isMaster(request.getEpoch())) {
+        var refusal = promotionRefusalReason(request);
+        if (refusal == null && !isMasterInEpoch(request.getEpoch())) {
             effects.stopFollowing();
-            refusal = refusePromotion(request);
+            refusal = promotionRefusalReason(request);
         }
-        if (refusal == null && !isMaster(request.getEpoch())) {
-            agreement.obey(AgreeRequest.newBuilder()
+        if (refusal == null && !isMasterInEpoch(request.getEpoch())) {
+            strictAgreement.applyRequest(AgreeRequest.newBuilder()
                     .setStrictReplicas(request.getStrictReplicas())
                     .addAllNodes(request.getNodesList())
                     .setVotersVersion(request.getVotersVersion())
@@ -280,18 +280,18 @@ public final class ShardRole {
         return LeadReply.newBuilder()
                 .setPromoted(refusal == null)
                 .setReason(refusal == null ? "" : refusal)
-                .setPosition(EpochTables.position(journal))
+                .setPosition(EpochTables.endPosition(journal))
                 .build();
     }
 
-    private @Nullable String refusePromotion(LeadRequest request) {
+    private @Nullable String promotionRefusalReason(LeadRequest request) {
         if (isOfOtherShard(request.getShardId())) {
             return "this node is of shard " + identity.shardId();
         }
         if (!isPromisedTo(request.getEpoch(), request.getCoordinator())) {
             return "epoch " + identity.promisedEpoch() + " is promised to " + identity.coordinator();
         }
-        if (isMaster(request.getEpoch())) {
+        if (isMasterInEpoch(request.getEpoch())) {
             return null;
         }
         if (journal.epochs().epoch() >= request.getEpoch()) {
@@ -302,20 +302,20 @@ public final class ShardRole {
         if (request.getIncarnation() != incarnation) {
             return "this node has restarted since it promised epoch " + request.getEpoch();
         }
-        if (!request.getPosition().equals(EpochTables.position(journal))) {
+        if (!request.getPosition().equals(EpochTables.endPosition(journal))) {
             return "the data has changed since this node promised epoch " + request.getEpoch();
         }
         if (effects.isInFullSync()) {
             return "in the middle of a full resynchronization";
         }
         // Its final snapshot may lack the last writes, but it would be the master after its restart.
-        return state.is(ServingState.ENDING) ? ENDING : null;
+        return servingState.is(ServingState.SHUTTING_DOWN) ? SHUTTING_DOWN_REASON : null;
     }
 
     /// Becomes the master in an epoch. Either this node must have promised the epoch, or no other node can know of
     /// it.
     public void becomeMaster(long epoch, String coordinator) throws IOException {
-        agreement.obey(AgreeRequest.getDefaultInstance());
+        strictAgreement.applyRequest(AgreeRequest.getDefaultInstance());
         begin(epoch, coordinator);
     }
 
@@ -323,21 +323,21 @@ public final class ShardRole {
         if (identity.shardId().isEmpty()) {
             var id = new byte[SHARD_ID_BYTES];
             random.nextBytes(id);
-            identity.join(HexFormat.of().formatHex(id));
+            identity.joinShard(HexFormat.of().formatHex(id));
         }
-        identity.promise(epoch, coordinator);
+        identity.promiseEpoch(epoch, coordinator);
         identity.forgetFormerShards();
         effects.beforeEpoch(epoch);
         // No other thread writes, because the restriction is still set.
-        effects.betweenSnapshots(() -> journal.begin(epoch, coordinator));
+        effects.runBetweenSnapshots(() -> journal.begin(epoch, coordinator));
         effects.epochBegan();
         masterState.setEpoch(epoch);
         effects.caughtUp(true);
         if (!isMaster()) {
-            state.masterPeriod(++masterPeriods);
+            servingState.setMasterGeneration(++masterPeriodCount);
         }
         masterState.setMaster(true);
-        state.lift(ServingState.REPLICA | ServingState.STALE);
+        servingState.liftRestrictions(ServingState.REPLICA | ServingState.STALE);
         effects.becameMaster();
         LOG.log(Level.INFO, "MASTER MODE enabled: master in epoch {0} from position {1}", new Object[] {
             Long.toString(epoch), Long.toString(journal.end())
@@ -345,10 +345,10 @@ public final class ShardRole {
     }
 
     /// Tells a master which replicas it may count in strict mode: see [StrictAgreement]. A replica ignores the request.
-    public AgreeReply agree(AgreeRequest request) {
+    public AgreeReply agreeOnVoters(AgreeRequest request) {
         return isMaster()
-                ? agreement
-                        .agree(request, identity.nodeId())
+                ? strictAgreement
+                        .applyAndReport(request, identity.nodeId())
                         .setEpoch(masterEpoch())
                         .build()
                 : AgreeReply.getDefaultInstance();
@@ -357,11 +357,11 @@ public final class ShardRole {
     /// Stops being the master. Returns when all writes in progress have ended.
     public void stepDown(String reason) {
         masterState.setMaster(false);
-        state.restrict(ServingState.REPLICA);
-        state.lift(ServingState.FEW_REPLICAS | ServingState.NO_QUORUM);
+        servingState.restrict(ServingState.REPLICA);
+        servingState.liftRestrictions(ServingState.TOO_FEW_REPLICAS | ServingState.NO_QUORUM);
         effects.awaitWrites();
-        long ended = state.masterPeriod();
-        state.masterPeriod(0);
+        long ended = servingState.masterGeneration();
+        servingState.setMasterGeneration(0);
         effects.masterPeriodEnded(ended, reason);
         LOG.log(Level.INFO, "Stepped down as master at journal position {0}: {1}", new Object[] {
             Long.toString(journal.end()), reason
@@ -370,15 +370,15 @@ public final class ShardRole {
 
     /// Steps down if a replica's `Hello` shows that it has promised an epoch newer than the one in which this node
     /// is the master.
-    public void heard(Hello hello) {
-        if (isMaster() && isNewer(hello)) {
+    public void stepDownIfSuperseded(Hello hello) {
+        if (isMaster() && isSupersededBy(hello)) {
             effects.holdCommands();
             stepDown("a replica has promised epoch " + hello.getPromisedEpoch());
         }
     }
 
-    /// Whether [#heard(Hello)] would make this node step down.
-    public boolean isNewer(Hello hello) {
+    /// Whether [#stepDownIfSuperseded(Hello)] would make this node step down.
+    public boolean isSupersededBy(Hello hello) {
         return hello.getShardId().equals(identity.shardId())
                 && hello.getPromisedEpoch() > masterEpoch()
                 && Epochs.isPlausible(hello.getPromisedEpoch());
@@ -386,18 +386,18 @@ public final class ShardRole {
 
     /// Follows a master, unless its epoch is older than the epoch that this node has promised.
     public FollowReply follow(FollowRequest request) throws IOException {
-        var target = Master.node(request.getMasterId(), request.getMasterHost(), request.getMasterPort());
-        var refusal = refuseFollow(request.getShardId(), request.getEpoch(), target);
-        if (isMaster(request.getEpoch())
+        var target = Master.ofNode(request.getMasterId(), request.getMasterHost(), request.getMasterPort());
+        var refusal = followRefusalReason(request.getShardId(), request.getEpoch(), target);
+        if (isMasterInEpoch(request.getEpoch())
                 && identity.hasAppointedItself()
                 && !isOfOtherShard(request.getShardId())
                 && !target.id().equals(identity.nodeId())) {
-            leaveSharedEpoch();
+            resolveEpochConflict();
         }
         // Connect even to the master of an older epoch: it learns of the promise from this node's Hello, and steps
         // down. Otherwise a failed election would leave this node without a master forever.
-        boolean mayIntroduce = !isMaster() && !effects.isFollowing() && !isOfOtherShard(request.getShardId());
-        if (refusal == null || (mayIntroduce && request.getEpoch() < identity.promisedEpoch())) {
+        boolean mayContactOldMaster = !isMaster() && !effects.isFollowing() && !isOfOtherShard(request.getShardId());
+        if (refusal == null || (mayContactOldMaster && request.getEpoch() < identity.promisedEpoch())) {
             followAssigned(target);
         }
         return FollowReply.newBuilder()
@@ -425,18 +425,18 @@ public final class ShardRole {
 
     /// Called if this node has begun an epoch by itself that the sentinels had given to another node. They can tell
     /// the data of the two apart only by the epoch. With a newer one, they undo this like any manual promotion.
-    private void leaveSharedEpoch() throws IOException {
+    private void resolveEpochConflict() throws IOException {
         stepDown("another node is the master in epoch " + masterEpoch() + ", too");
-        becomeMaster(nextEpoch(), ownCoordinator());
+        becomeMaster(nextEpoch(), newOwnCoordinatorName());
     }
 
     /// The reason why this node must not follow a master; null if it may.
     @Nullable
-    String refuseFollow(String shard, long epoch, Master target) {
+    String followRefusalReason(String shard, long epoch, Master target) {
         if (target.id().equals(identity.nodeId())) {
             return "that is this node";
         }
-        if (self.isAt(target)) {
+        if (self.hasSameAddress(target)) {
             return "that node no longer exists, and this one has its address; the shard needs another master";
         }
         if (isOfOtherShard(shard) && effects.keys() > 0) {

@@ -34,13 +34,13 @@ public final class StrictAgreement {
     private volatile StrictConfig config = StrictConfig.OFF;
 
     /// The request that this master obeys. It has no nodes until a sentinel has sent one.
-    private volatile AgreeRequest obeyed = AgreeRequest.getDefaultInstance();
+    private volatile AgreeRequest appliedRequest = AgreeRequest.getDefaultInstance();
 
-    private volatile Set<String> counted = Set.of();
+    private volatile Set<String> countedNodeIds = Set.of();
 
     /// The highest `k` that elections may rely on: the stored one, or one that this master has reported since. The
     /// sentinels can commit a report at any time until the version changes.
-    private volatile int reliedOn = UNLIMITED;
+    private volatile int replicasElectionsRelyOn = UNLIMITED;
 
     private @Nullable Barrier barrier;
 
@@ -54,30 +54,30 @@ public final class StrictAgreement {
     }
 
     /// The configured `k`; 0 if replies do not wait for replicas.
-    public int replicas() {
+    public int configuredReplicaCount() {
         var settings = config;
         return settings.isStrict() ? settings.requiredReplicas() : 0;
     }
 
     /// The version of the voters that this master obeys.
-    public long version() {
-        return obeyed.getVotersVersion();
+    public long votersVersion() {
+        return appliedRequest.getVotersVersion();
     }
 
     /// Whether replies need not wait for the sentinels.
     public boolean isReached() {
-        int replicas = replicas();
-        return replicas == 0 || isEnough(replicas);
+        int replicas = configuredReplicaCount();
+        return replicas == 0 || isEnoughReplicas(replicas);
     }
 
     /// Whether every election finds a write that this many counted replicas have.
-    boolean isEnough(int replicas) {
-        return replicas >= reliedOn || !hasSentinels.getAsBoolean();
+    boolean isEnoughReplicas(int replicas) {
+        return replicas >= replicasElectionsRelyOn || !hasSentinels.getAsBoolean();
     }
 
     /// Whether the acknowledgements of a replica count.
-    public boolean isCounted(String nodeId) {
-        var nodes = counted;
+    public boolean countsAcksFrom(String nodeId) {
+        var nodes = countedNodeIds;
         return nodes.isEmpty() || nodes.contains(nodeId) || !hasSentinels.getAsBoolean();
     }
 
@@ -92,41 +92,42 @@ public final class StrictAgreement {
     /// Obeys a request, whatever its version. Called before this node becomes the master.
     ///
     /// @param request the default instance if no sentinel has elected this node
-    synchronized void obey(AgreeRequest request) {
-        obeyed = request;
-        counted = new HashSet<>(request.getNodesList()); // Set.copyOf is slow for equal hash codes
-        reliedOn = reliedOn(request.getStrictReplicas());
+    synchronized void applyRequest(AgreeRequest request) {
+        appliedRequest = request;
+        countedNodeIds = new HashSet<>(request.getNodesList()); // Set.copyOf is slow for equal hash codes
+        replicasElectionsRelyOn = unlimitedIfZero(request.getStrictReplicas());
         barrier = null;
     }
 
-    private static int reliedOn(int replicas) {
+    private static int unlimitedIfZero(int replicas) {
         return replicas == 0 ? UNLIMITED : replicas;
     }
 
     /// Obeys a request unless it is outdated, and reports what the sentinels need for their next step.
     ///
-    /// @param self the id of this node, which must be the master
-    synchronized AgreeReply.Builder agree(AgreeRequest request, String self) {
-        if (obeyed.getNodesCount() == 0 || request.getVotersVersion() > version()) {
-            obey(request);
+    /// @param ownNodeId the id of this node, which must be the master
+    synchronized AgreeReply.Builder applyAndReport(AgreeRequest request, String ownNodeId) {
+        if (appliedRequest.getNodesCount() == 0 || request.getVotersVersion() > votersVersion()) {
+            applyRequest(request);
         }
-        int replicas = replicas();
-        var reply = AgreeReply.newBuilder().setStrictReplicas(replicas).setVotersVersion(version());
-        boolean hasReportedMore = reliedOn > Math.max(reliedOn(replicas), reliedOn(obeyed.getStrictReplicas()));
-        if (hasReportedMore || !request.equals(obeyed)) {
+        int replicas = configuredReplicaCount();
+        var reply = AgreeReply.newBuilder().setStrictReplicas(replicas).setVotersVersion(votersVersion());
+        boolean hasReportedMore = replicasElectionsRelyOn
+                > Math.max(unlimitedIfZero(replicas), unlimitedIfZero(appliedRequest.getStrictReplicas()));
+        if (hasReportedMore || !request.equals(appliedRequest)) {
             return reply.setNeedsNewVersion(true);
         }
-        reliedOn = Math.max(reliedOn, reliedOn(replicas));
-        var reached = barrier();
+        replicasElectionsRelyOn = Math.max(replicasElectionsRelyOn, unlimitedIfZero(replicas));
+        var reached = requestBarrierConfirmation();
         var durability = config.isAppendOnly() ? config.durability() : Durability.MEMORY;
         if (!config.requiresDiskDurability()
                 || (journal.file().hasFile() && journal.file().durable() >= reached.position())) {
-            reply.addHolders(self);
+            reply.addHolders(ownNodeId);
         }
-        return reply.addAllHolders(quorum.holdersSince(reached.atNs(), reached.position(), durability));
+        return reply.addAllHolders(quorum.replicaIdsWithPositionSince(reached.atNs(), reached.position(), durability));
     }
 
-    private Barrier barrier() {
+    private Barrier requestBarrierConfirmation() {
         var known = barrier;
         if (known == null) {
             known = new Barrier(journal.end(), clock.nowNs());

@@ -20,14 +20,14 @@ import org.jspecify.annotations.Nullable;
 /// those of PING and INFO, do not wait. In other modes, and on replicas, [JournalGate] decides.
 public final class StrictGate implements ReplyGate {
     /// The lease as the master counts it: 1 % shorter, because the master's clock may be slower than the replica's.
-    private static final long LEASE_NS = TimeUnit.MILLISECONDS.toNanos(Lease.MS) * 99 / 100;
+    private static final long LEASE_NS = TimeUnit.MILLISECONDS.toNanos(Lease.DURATION_MS_MAX) * 99 / 100;
 
-    private static final long LOOP_NS = TimeUnit.MILLISECONDS.toNanos(2);
-    private static final long POLL_NS = TimeUnit.MICROSECONDS.toNanos(100);
+    private static final long EVENT_LOOP_GRACE_NS = TimeUnit.MILLISECONDS.toNanos(2);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MICROSECONDS.toNanos(100);
 
     /// The condition of a reply that was made before this node stepped down: it is never met, and the reply is
     /// never sent.
-    private static final Condition LOST = new Condition() {
+    private static final Condition NEVER_MET = new Condition() {
         @Override
         public boolean isMet() {
             return false;
@@ -43,9 +43,9 @@ public final class StrictGate implements ReplyGate {
     private final Quorum quorum;
     private final JournalGate journalGate;
     private final StrictAgreement agreement;
-    private final ServingState state;
+    private final ServingState servingState;
     private final MonotonicClock clock;
-    private final HeldReplies held = new HeldReplies(this::isSafe);
+    private final HeldReplies heldReplies = new HeldReplies(this::isReplySafe);
 
     private volatile StrictConfig config = StrictConfig.OFF;
 
@@ -57,34 +57,34 @@ public final class StrictGate implements ReplyGate {
             Quorum quorum,
             JournalGate journalGate,
             StrictAgreement agreement,
-            ServingState state,
+            ServingState servingState,
             MonotonicClock clock) {
         this.journal = journal;
         this.quorum = quorum;
         this.journalGate = journalGate;
         this.agreement = agreement;
-        this.state = state;
+        this.servingState = servingState;
         this.clock = clock;
-        journal.file().addDurableListener(position -> release());
+        journal.file().addDurableListener(position -> releaseSafeReplies());
     }
 
     public void configure(StrictConfig next) {
         boolean givesLeases = next.isStrict() && next.readMode() == Reads.LEASE;
         if (givesLeases && quorum.leaseMs() == 0) {
-            quorum.leaseMs(Lease.MS);
+            quorum.setLeaseMs(Lease.DURATION_MS_MAX);
             leasesSinceNs = clock.nowNs();
         } else if (!givesLeases) {
-            quorum.leaseMs(0);
+            quorum.setLeaseMs(0);
         }
         quorum.strict(next.isStrict());
         config = next;
         agreement.configure(next);
-        release();
+        releaseSafeReplies();
     }
 
     /// Whether there are replicas, and replies outside of strict mode wait neither for them nor for the disk.
     boolean repliesBeforeReplication() {
-        return !quorum.isEmpty() && !journalGate.isHolding();
+        return !quorum.isEmpty() && !journalGate.holdsRepliesForFsync();
     }
 
     public StrictConfig config() {
@@ -101,75 +101,77 @@ public final class StrictGate implements ReplyGate {
             return journalGate.sendConditionFor(session);
         }
         if (readInPeriod == ReplyDependencies.NO_DATA_READ) {
-            long masterPeriod = state.masterPeriod();
-            return hasMessages && masterPeriod != 0 ? condition(settings, masterPeriod) : null;
+            long masterPeriod = servingState.masterGeneration();
+            return hasMessages && masterPeriod != 0 ? replicationCondition(settings, masterPeriod) : null;
         }
-        return conditionOfData(readInPeriod);
+        return conditionForDataReply(readInPeriod);
     }
 
     /// The condition that a reply which depends on data must wait for in strict mode.
     ///
     /// @param readInPeriod the number of this node's period as master in which the data was read; 0 if it was not
     ///     the master
-    public @Nullable Condition conditionOfData(long readInPeriod) {
+    public @Nullable Condition conditionForDataReply(long readInPeriod) {
         if (readInPeriod == 0) {
-            return journalGate.condition(); // this node is a replica
+            return journalGate.fsyncCondition(); // this node is a replica
         }
-        return readInPeriod == state.masterPeriod() ? condition(config, readInPeriod) : LOST;
+        return readInPeriod == servingState.masterGeneration() ? replicationCondition(config, readInPeriod) : NEVER_MET;
     }
 
-    private @Nullable Condition condition(StrictConfig settings, long masterPeriod) {
+    private @Nullable Condition replicationCondition(StrictConfig settings, long masterPeriod) {
         long madeAtNs = clock.nowNs();
         long position = journal.end();
-        boolean isSafe = isSafe(position, madeAtNs);
-        if (!isSafe || !quorum.isConfirmed(madeAtNs - LEASE_NS / 2, settings.requiredReplicas())) {
+        boolean isSafe = isReplySafe(position, madeAtNs);
+        if (!isSafe || !quorum.isConfirmedByVoters(madeAtNs - LEASE_NS / 2, settings.requiredReplicas())) {
             quorum.confirm(madeAtNs);
         }
-        return isSafe ? null : held.reply(masterPeriod, position, madeAtNs);
+        return isSafe ? null : heldReplies.newCondition(masterPeriod, position, madeAtNs);
     }
 
-    private boolean isSafe(long position, long madeAtNs) {
+    private boolean isReplySafe(long position, long madeAtNs) {
         var settings = config;
         return settings.isStrict()
-                ? agreement.isEnough(settings.requiredReplicas())
+                ? agreement.isEnoughReplicas(settings.requiredReplicas())
                         && isReplicated(position, settings)
-                        && isConfirmed(madeAtNs, settings)
-                : journalGate.isSafe(position);
+                        && isStillMasterAt(madeAtNs, settings)
+                : journalGate.isDurableEnough(position);
     }
 
     private boolean isReplicated(long position, StrictConfig settings) {
         boolean isStoredLocally = settings.durability() == Durability.MEMORY
                 || (journal.file().hasFile() && position <= journal.file().durable());
-        return isStoredLocally && quorum.holders(position, settings.durability()) >= settings.requiredReplicas();
+        return isStoredLocally
+                && quorum.countVotersWithPosition(position, settings.durability()) >= settings.requiredReplicas();
     }
 
-    private boolean isConfirmed(long madeAtNs, StrictConfig settings) {
-        return quorum.isConfirmed(madeAtNs, settings.requiredReplicas())
+    private boolean isStillMasterAt(long madeAtNs, StrictConfig settings) {
+        return quorum.isConfirmedByVoters(madeAtNs, settings.requiredReplicas())
                 || (settings.readMode() == Reads.LEASE && hasLease(settings));
     }
 
     private boolean hasLease(StrictConfig settings) {
         long sinceNs = clock.nowNs() - LEASE_NS;
-        return quorum.isConfirmed(sinceNs - leasesSinceNs > 0 ? sinceNs : leasesSinceNs, settings.requiredReplicas());
+        return quorum.isConfirmedByVoters(
+                sinceNs - leasesSinceNs > 0 ? sinceNs : leasesSinceNs, settings.requiredReplicas());
     }
 
     /// Whether all writes up to a position are as safe as the mode requires.
-    public boolean isSafe(long position) {
+    public boolean areWritesSafeUpTo(long position) {
         var settings = config;
-        return settings.isStrict() ? isReplicated(position, settings) : journalGate.isSafe(position);
+        return settings.isStrict() ? isReplicated(position, settings) : journalGate.isDurableEnough(position);
     }
 
     /// Called when more of the journal is on disk, or when a replica has answered.
-    public void release() {
-        held.release();
+    public void releaseSafeReplies() {
+        heldReplies.releaseSafeReplies();
     }
 
     /// Waits until all earlier replies have been sent, or until a timeout.
-    public void awaitReplies(long nanos) {
+    public void awaitHeldReplies(long timeoutNs) {
         long beganNs = clock.nowNs();
-        clock.parkNs(this, LOOP_NS); // event loops are about to send some
-        while (!held.isEmpty() && clock.nowNs() - beganNs < nanos) {
-            clock.parkNs(this, POLL_NS);
+        clock.parkNs(this, EVENT_LOOP_GRACE_NS); // event loops are about to send some
+        while (!heldReplies.isEmpty() && clock.nowNs() - beganNs < timeoutNs) {
+            clock.parkNs(this, POLL_INTERVAL_NS);
         }
     }
 
@@ -177,10 +179,10 @@ public final class StrictGate implements ReplyGate {
     ///
     /// @param masterPeriod the number of the period as master that has ended
     /// @param isReplicated whether a replica has acknowledged all writes of that period
-    public void steppedDown(long masterPeriod, boolean isReplicated) {
-        held.loseAll(masterPeriod);
+    public void onSteppedDown(long masterPeriod, boolean isReplicated) {
+        heldReplies.dropAllOfPeriod(masterPeriod);
         if (!config.isStrict() && !isReplicated) {
-            journalGate.loseAll();
+            journalGate.dropHeldReplies();
         }
     }
 }

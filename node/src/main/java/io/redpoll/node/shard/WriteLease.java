@@ -29,23 +29,23 @@ public final class WriteLease {
 
     /// How long replies wait for a renewal. It is long enough for the sentinels to elect a new leader on a busy
     /// machine.
-    static final long WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    static final long RENEWAL_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     /// How long a master outside a cluster waits for its sentinels after a restart. They connect once a second.
-    static final long RESTART_NS = TimeUnit.SECONDS.toNanos(2);
+    static final long WAIT_AFTER_RESTART_NS = TimeUnit.SECONDS.toNanos(2);
 
     /// Outside a cluster, nobody tells a master that its sentinels were stopped. It assumes that if they are silent
     /// for two leases plus this time, while its replicas still follow: sentinels that were only unreachable would
     /// have promoted one of them by then.
-    static final long REMOVAL_NS = TimeUnit.SECONDS.toNanos(30);
+    static final long SENTINELS_REMOVED_AFTER_NS = TimeUnit.SECONDS.toNanos(30);
 
-    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long RENEWAL_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// If two ticks are further apart, this process was suspended, and could not ask for a renewal.
-    private static final long TICK_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long TICK_GAP_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     /// Subtracted from the current time to get a time that is older than any lease.
-    private static final long NEVER_NS = Long.MAX_VALUE / 4;
+    private static final long DISTANT_PAST_NS = Long.MAX_VALUE / 4;
 
     /// More than can be connected. So many cannot all confirm the lease, and further ones make no difference.
     private static final int SUCCESSORS_MAX = 1024;
@@ -53,20 +53,20 @@ public final class WriteLease {
     /// Those who renew the lease. No method blocks.
     public interface Grantors {
         /// For each connected replica by its id: when the last message that it has acknowledged was sent.
-        Map<String, Long> confirmations();
+        Map<String, Long> confirmedAtNsByReplica();
 
-        void askReplicas(long nowNs);
+        void askReplicasToRenew(long nowNs);
 
-        void askSentinels(long nowNs);
+        void askSentinelsToRenew(long nowNs);
     }
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Supplier<String> shardId;
     private final Grantors grantors;
     private final MonotonicClock clock;
 
     private volatile boolean isNeeded;
-    private volatile long endNs;
+    private volatile long expiresAtNs;
     private volatile @Nullable LeaseTerms terms;
 
     @GuardedBy("this")
@@ -74,10 +74,10 @@ public final class WriteLease {
 
     /// Those in the terms, and the replicas that have been connected since the terms arrived.
     @GuardedBy("this")
-    private final Set<String> successors = new HashSet<>();
+    private final Set<String> successorIds = new HashSet<>();
 
     @GuardedBy("this")
-    private long termsAtNs;
+    private long termsReceivedAtNs;
 
     @GuardedBy("this")
     private long awaitsTermsUntilNs;
@@ -90,24 +90,24 @@ public final class WriteLease {
     private long confirmedAtNs;
 
     @GuardedBy("this")
-    private long askedAtNs;
+    private long renewalRequestedAtNs;
 
     @GuardedBy("this")
-    private long tickedAtNs;
+    private long lastTickAtNs;
 
     /// For how long this master has tried in vain to renew an expired lease; -1 if it is not trying.
     @GuardedBy("this")
-    private long waitedNs = -1;
+    private long renewalWaitedNs = -1;
 
-    public WriteLease(ServingState state, Supplier<String> shardId, Grantors grantors, MonotonicClock clock) {
-        this.state = state;
+    public WriteLease(ServingState servingState, Supplier<String> shardId, Grantors grantors, MonotonicClock clock) {
+        this.servingState = servingState;
         this.shardId = shardId;
         this.grantors = grantors;
         this.clock = clock;
-        tickedAtNs = clock.nowNs();
-        awaitsTermsUntilNs = tickedAtNs;
-        askedAtNs = tickedAtNs - RETRY_NS;
-        renewedAtNs = tickedAtNs - NEVER_NS;
+        lastTickAtNs = clock.nowNs();
+        awaitsTermsUntilNs = lastTickAtNs;
+        renewalRequestedAtNs = lastTickAtNs - RENEWAL_RETRY_NS;
+        renewedAtNs = lastTickAtNs - DISTANT_PAST_NS;
     }
 
     boolean isNeeded() {
@@ -117,29 +117,29 @@ public final class WriteLease {
     /// Whether a write may be acknowledged now. While the lease is valid, this reads the clock once and takes no
     /// lock. Otherwise it asks for a renewal.
     boolean allowsReply() {
-        return isValid() || renewNow();
+        return isValid() || tryRenewNow();
     }
 
     private boolean isValid() {
-        return !isNeeded || clock.nowNs() - endNs < 0;
+        return !isNeeded || clock.nowNs() - expiresAtNs < 0;
     }
 
-    private synchronized boolean renewNow() {
-        update();
+    private synchronized boolean tryRenewNow() {
+        recomputeLease();
         if (isValid()) {
             return true;
         }
-        if (mayAsk()) {
-            askSentinels();
-            askReplicas();
+        if (mayRequestRenewal()) {
+            askSentinelsToRenew();
+            askReplicasToRenew();
         }
         return false;
     }
 
     /// The duration that the sentinels have set; 0 if there is none.
     public int durationMs() {
-        var now = terms;
-        return now == null ? 0 : now.getDurationMs();
+        var currentTerms = terms;
+        return currentTerms == null ? 0 : currentTerms.getDurationMs();
     }
 
     private long durationNs() {
@@ -149,74 +149,74 @@ public final class WriteLease {
     /// Sets whether replies need the lease.
     ///
     /// @param isRequired false for `cluster-node-timeout 0`: the master then accepts writes that may be lost
-    public synchronized void enable(boolean isRequired) {
+    public synchronized void setEnabled(boolean isRequired) {
         isEnabled = isRequired;
-        update();
+        recomputeLease();
     }
 
     /// Applies the terms that the sentinels' leader has sent. Terms without a duration mean that no lease is needed.
-    public synchronized void terms(LeaseTerms next) {
+    public synchronized void applyTerms(LeaseTerms next) {
         terms = next.getDurationMs() == 0 ? null : next;
-        termsAtNs = clock.nowNs();
-        awaitsTermsUntilNs = termsAtNs;
-        successors.clear();
-        successors.addAll(next.getSuccessorsList());
-        update();
+        termsReceivedAtNs = clock.nowNs();
+        awaitsTermsUntilNs = termsReceivedAtNs;
+        successorIds.clear();
+        successorIds.addAll(next.getSuccessorsList());
+        recomputeLease();
     }
 
     /// Holds replies for a short time, until the sentinels send their terms. They may have replaced this master
     /// while it was restarted.
-    public synchronized void awaitTerms() {
-        awaitsTermsUntilNs = clock.nowNs() + RESTART_NS;
-        update();
+    public synchronized void holdRepliesUntilTerms() {
+        awaitsTermsUntilNs = clock.nowNs() + WAIT_AFTER_RESTART_NS;
+        recomputeLease();
     }
 
     /// Acknowledges writes without a lease, until sentinels send their terms again.
     public synchronized void forgetTerms() {
         terms = null;
         awaitsTermsUntilNs = clock.nowNs();
-        update();
+        recomputeLease();
     }
 
     /// Called when the sentinels' leader has granted a request.
     ///
     /// @param fromNs the time in the request. One in the future comes from an earlier process at this address
-    public synchronized void granted(long fromNs) {
+    public synchronized void onGranted(long fromNs) {
         if (clock.nowNs() - fromNs >= 0) {
             renew(fromNs);
-            update();
+            recomputeLease();
         }
     }
 
     /// Called when a replica has acknowledged a message.
-    public void acknowledged() {
+    public void onReplicaAck() {
         if (!isValid()) {
-            update();
+            recomputeLease();
         }
     }
 
     /// Ends the lease early, because the next master need not wait for one that has stepped down.
-    public synchronized void giveUp() {
-        renewedAtNs = clock.nowNs() - NEVER_NS;
-        update();
+    public synchronized void expireEarly() {
+        renewedAtNs = clock.nowNs() - DISTANT_PAST_NS;
+        recomputeLease();
     }
 
     /// Renews the lease in time. Called about once a second, or more often.
     ///
     /// @return false if replies should no longer wait for a renewal
-    synchronized boolean tick() {
+    synchronized boolean renewIfDue() {
         long nowNs = clock.nowNs();
-        long passedNs = Math.min(nowNs - tickedAtNs, TICK_NS_MAX);
-        tickedAtNs = nowNs;
-        update();
+        long passedNs = Math.min(nowNs - lastTickAtNs, TICK_GAP_NS_MAX);
+        lastTickAtNs = nowNs;
+        recomputeLease();
         if (areSentinelsRemoved(nowNs)) {
             forgetTerms();
         }
-        if (isNeeded && nowNs - renewedAtNs > durationNs() / 2 && mayAsk()) {
-            if (confirmedAtNs - askedAtNs < 0) { // a successor has not answered the last request
-                askSentinels();
+        if (isNeeded && nowNs - renewedAtNs > durationNs() / 2 && mayRequestRenewal()) {
+            if (confirmedAtNs - renewalRequestedAtNs < 0) { // a successor has not answered the last request
+                askSentinelsToRenew();
             }
-            askReplicas();
+            askReplicasToRenew();
         }
         if (isValid()) {
             return true;
@@ -224,77 +224,79 @@ public final class WriteLease {
         if (!isMaster()) {
             return false;
         }
-        waitedNs = waitedNs < 0 ? 0 : waitedNs + passedNs;
-        if (waitedNs >= WAIT_NS_MAX && !state.is(ServingState.CUT_OFF)) {
-            state.restrict(ServingState.CUT_OFF);
+        renewalWaitedNs = renewalWaitedNs < 0 ? 0 : renewalWaitedNs + passedNs;
+        if (renewalWaitedNs >= RENEWAL_WAIT_NS_MAX && !servingState.is(ServingState.LEASE_EXPIRED)) {
+            servingState.restrict(ServingState.LEASE_EXPIRED);
             LOG.warning("No contact with the sentinels' leader and with a replica: this master accepts no writes,"
                     + " because that replica may be the master now. CONFIG SET cluster-node-timeout 0 allows them,"
                     + " but they may be lost");
         }
-        return waitedNs < WAIT_NS_MAX;
+        return renewalWaitedNs < RENEWAL_WAIT_NS_MAX;
     }
 
     @GuardedBy("this")
     private boolean areSentinelsRemoved(long nowNs) {
         return terms != null
-                && !state.isClusterEnabled()
-                && waitedNs < 0
-                && nowNs - termsAtNs > 2 * durationNs() + REMOVAL_NS;
+                && !servingState.isClusterEnabled()
+                && renewalWaitedNs < 0
+                && nowNs - termsReceivedAtNs > 2 * durationNs() + SENTINELS_REMOVED_AFTER_NS;
     }
 
     private boolean isMaster() {
-        return state.masterPeriod() != 0;
+        return servingState.masterGeneration() != 0;
     }
 
     @GuardedBy("this")
-    private boolean mayAsk() {
-        return isMaster() && clock.nowNs() - askedAtNs >= RETRY_NS;
+    private boolean mayRequestRenewal() {
+        return isMaster() && clock.nowNs() - renewalRequestedAtNs >= RENEWAL_RETRY_NS;
     }
 
-    private void askSentinels() {
-        grantors.askSentinels(clock.nowNs());
+    private void askSentinelsToRenew() {
+        grantors.askSentinelsToRenew(clock.nowNs());
     }
 
     @GuardedBy("this")
-    private void askReplicas() {
-        askedAtNs = clock.nowNs();
-        grantors.askReplicas(askedAtNs);
+    private void askReplicasToRenew() {
+        renewalRequestedAtNs = clock.nowNs();
+        grantors.askReplicasToRenew(renewalRequestedAtNs);
     }
 
-    private synchronized void update() {
+    private synchronized void recomputeLease() {
         long nowNs = clock.nowNs();
         if (isMaster()) {
-            countConfirmations(nowNs);
+            renewFromConfirmations(nowNs);
         }
         // The lease is 1 % shorter here, because this machine's clock may be slower than that of the sentinel.
-        endNs = renewedAtNs + durationNs() / 100 * 99;
-        isNeeded = isEnabled && (hasTerms() ? !successors.isEmpty() : nowNs - awaitsTermsUntilNs < 0);
+        expiresAtNs = renewedAtNs + durationNs() / 100 * 99;
+        isNeeded = isEnabled && (hasTerms() ? !successorIds.isEmpty() : nowNs - awaitsTermsUntilNs < 0);
         if (isValid() || !isMaster()) {
-            waitedNs = -1;
-            acceptWrites();
+            renewalWaitedNs = -1;
+            liftCutOff();
         }
     }
 
     /// Terms of another shard are from before a CLUSTER RESET.
     private boolean hasTerms() {
-        var now = terms;
-        return now != null && (now.getShardId().isEmpty() || now.getShardId().equals(shardId.get()));
+        var currentTerms = terms;
+        return currentTerms != null
+                && (currentTerms.getShardId().isEmpty()
+                        || currentTerms.getShardId().equals(shardId.get()));
     }
 
     @GuardedBy("this")
-    private void countConfirmations(long nowNs) {
+    private void renewFromConfirmations(long nowNs) {
         if (terms == null) {
             return;
         }
-        var confirmations = grantors.confirmations();
-        if (successors.size() < SUCCESSORS_MAX) {
-            successors.addAll(confirmations.keySet());
+        var confirmations = grantors.confirmedAtNsByReplica();
+        if (successorIds.size() < SUCCESSORS_MAX) {
+            successorIds.addAll(confirmations.keySet());
         }
         confirmedAtNs = nowNs
-                - successors.stream()
-                        .mapToLong(id -> nowNs - confirmations.getOrDefault(id, nowNs - NEVER_NS))
+                - successorIds.stream()
+                        .mapToLong(id -> nowNs - confirmations.getOrDefault(id, nowNs - DISTANT_PAST_NS))
                         .max()
-                        .orElse(NEVER_NS);
+                        .orElse(DISTANT_PAST_NS);
         renew(confirmedAtNs);
     }
 
@@ -305,9 +307,9 @@ public final class WriteLease {
         }
     }
 
-    private void acceptWrites() {
-        if (state.is(ServingState.CUT_OFF)) {
-            state.lift(ServingState.CUT_OFF);
+    private void liftCutOff() {
+        if (servingState.is(ServingState.LEASE_EXPIRED)) {
+            servingState.liftRestrictions(ServingState.LEASE_EXPIRED);
             if (isMaster()) {
                 LOG.log(Level.INFO, "This master is no longer cut off, and accepts writes again");
             }

@@ -19,7 +19,7 @@ class BusServiceTest {
     private static final int CALLS = 50;
 
     @Test
-    void fewMessagesAreDeliveredAtOnceAndNoneIsDropped() throws Exception {
+    void concurrentDeliveriesAreLimitedAndNoneIsDropped() throws Exception {
         var begun = new AtomicInteger();
         var mayEnd = new CompletableFuture<Boolean>();
         var service = new BusService(_ -> {
@@ -34,9 +34,9 @@ class BusServiceTest {
 
         Await.until(
                 "all calls wait",
-                () -> begun.get() >= BusService.DELIVERIES_MAX
+                () -> begun.get() >= BusService.CONCURRENT_DELIVERIES_MAX
                         && threads.stream().allMatch(thread -> thread.getState() == Thread.State.WAITING));
-        assertEquals(BusService.DELIVERIES_MAX, begun.get());
+        assertEquals(BusService.CONCURRENT_DELIVERIES_MAX, begun.get());
         mayEnd.complete(true);
         Await.until("all messages are delivered", () -> begun.get() == CALLS);
     }

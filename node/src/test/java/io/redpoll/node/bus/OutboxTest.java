@@ -24,7 +24,7 @@ class OutboxTest {
 
     @Test
     void messageThatDoesNotFitIsDroppedAndCounted() {
-        var half = of(Publications.WAITING_BYTES_MAX / 2);
+        var half = of(Publications.QUEUED_BYTES_MAX / 2);
         assertTrue(outbox.offer(half));
         assertFalse(outbox.offer(half));
         assertTrue(outbox.offer(of(1000)), "there is room for a smaller one");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterDissolutionTest {
     @Test
-    void failedDissolutionKeepsNoCallOfTheNodesThatHaveAnswered() throws IOException {
+    void failedDissolutionLeaksNoCallsToNodesThatAnswered() throws IOException {
         int port = Ports.take(2);
         var map = ClusterMap.newBuilder();
         map.addNodesBuilder().setId("answering").setHost("127.0.0.1").setPeerPort(port);

@@ -32,7 +32,7 @@ class ClusterTextTest {
         }
         var pieces = new ArrayList<String>();
 
-        ClusterText.nodes(new SlotMap(map.build(), "self"), self, unencryptedSession(), pieces::add);
+        ClusterText.writeNodeLines(new SlotMap(map.build(), "self"), self, unencryptedSession(), pieces::add);
 
         var text = String.join("", pieces);
         assertTrue(text.contains(" connected 0-16383 [0->-other] [1->-other] "));

@@ -55,7 +55,7 @@ class ClusterTransactionsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"DBSIZE", "CLUSTER FLUSHSLOT 1"})
-    void changeAndOtherCommandsAreRefusedInBothOrders(String other) throws IOException {
+    void mixingClusterChangesWithOtherCommandsIsRefused(String other) throws IOException {
         queue("CLUSTER ADDSLOTS 7");
         assertEquals(MIXED, client.ask(other));
         assertTrue(client.ask("EXEC").startsWith("-EXECABORT"));

@@ -127,7 +127,7 @@ class ControlLinkTest {
             link.start();
             Await.until("it is connected", () -> sentinel.announced().containsKey(SELF));
             sentinel.send(ClusterMap.newBuilder().setVersion(1).build());
-            Await.until("it uses the new map", () -> state.slots().version() == 1);
+            Await.until("it uses the new map", () -> state.slotMap().version() == 1);
             assertEquals(List.of(), sentinel.offered());
         }
     }
@@ -178,22 +178,22 @@ class ControlLinkTest {
         var node = NodeEntry.newBuilder().setId(OTHER);
         try (var executor = Executors.newSingleThreadScheduledExecutor();
                 var link = link(state, List.of(), executor)) {
-            link.applyNow(ClusterMap.newBuilder()
+            link.applyMapAndWait(ClusterMap.newBuilder()
                     .setVersion(1)
                     .addNodes(node)
                     .addNodes(node)
                     .build());
-            assertEquals(0, state.slots().version());
+            assertEquals(0, state.slotMap().version());
         }
     }
 
     @Test
-    void onlyTheNewestMapOfManyRepliesWaits() {
+    void onlyTheNewestMapOfManyRepliesIsQueued() {
         var state = new ServingState(true, SELF);
         try (var executor = Executors.newSingleThreadScheduledExecutor();
                 var link = link(state, List.of(), executor)) {
             var versions = new CopyOnWriteArrayList<Long>();
-            link.onMap(map -> versions.add(map.version()));
+            link.addMapListener(map -> versions.add(map.version()));
             var replied = new CompletableFuture<Boolean>();
             executor.execute(replied::join);
 
@@ -254,14 +254,14 @@ class ControlLinkTest {
         var state = new ServingState(true, SELF);
         var move = SlotMove.getDefaultInstance();
         var moving = new SlotMap(ClusterMap.newBuilder().addMoves(move).build(), SELF);
-        state.noteEmptied(move);
-        state.slots(moving);
-        assertTrue(state.isEmptied(0));
+        state.markMovingSlotEmpty(move);
+        state.setSlotMap(moving);
+        assertTrue(state.isMovingSlotEmpty(0));
 
-        state.slots(SlotMap.none(SELF));
-        state.slots(moving);
+        state.setSlotMap(SlotMap.empty(SELF));
+        state.setSlotMap(moving);
 
-        assertFalse(state.isEmptied(0));
+        assertFalse(state.isMovingSlotEmpty(0));
     }
 
     @Test
@@ -278,7 +278,7 @@ class ControlLinkTest {
                 var map = ClusterMap.newBuilder()
                         .addNodes(NodeEntry.newBuilder().setId("n" + i).setFailing(true))
                         .addSentinels(SentinelEntry.newBuilder().setId("n" + i));
-                hosting.mapChanged(new SlotMap(map.build(), SELF));
+                hosting.onMapChanged(new SlotMap(map.build(), SELF));
             }
 
             assertTrue(executor.getQueue().size() <= 2);

@@ -107,7 +107,7 @@ class NextClusterTest {
     NextClusterTest() throws IOException {}
 
     @BeforeEach
-    void beginNextCluster() {
+    void startNextCluster() {
         next.begin(20, true, next.entry());
         next.control.onProposal(next::admit);
         Await.until("it has the map", () -> next.client.ask("CLUSTER SHARDS").contains(next.id));

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class SentinelCandidatesTest {
     @Test
-    void nodeThatStartsASentinelKeepsItsTurnWhileItIsDown() {
+    void nodeStaysASentinelCandidateWhileItIsDown() {
         assertEquals(List.of("c", "d"), candidates(List.of()));
         assertEquals(List.of("b", "c"), candidates(List.of("b", "c")));
         assertEquals(List.of("d", "e"), candidates(List.of("d", "e")));
@@ -23,7 +23,7 @@ class SentinelCandidatesTest {
         for (var id : List.of("a", "b", "c", "d", "e")) {
             map.addNodes(NodeEntry.newBuilder().setId(id).setFailing(id.equals("b")));
         }
-        return SentinelHosting.candidates(map.build(), former, 2).stream()
+        return SentinelHosting.chooseCandidates(map.build(), former, 2).stream()
                 .map(NodeEntry::getId)
                 .toList();
     }

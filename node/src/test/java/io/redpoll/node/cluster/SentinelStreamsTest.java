@@ -74,12 +74,12 @@ class SentinelStreamsTest {
         }
 
         void check() {
-            CompletableFuture.runAsync(streams::check, executor).join();
+            CompletableFuture.runAsync(streams::maintainStreams, executor).join();
         }
 
         /// The sentinel that gets the node's requests.
         String asked() {
-            return Objects.requireNonNull(streams.channel()).authority();
+            return Objects.requireNonNull(streams.channelForRequest()).authority();
         }
 
         @Override
@@ -93,22 +93,22 @@ class SentinelStreamsTest {
         }
 
         @Override
-        public boolean isMember() {
+        public boolean isInCluster() {
             return true;
         }
 
         @Override
-        public List<HostAndPort> sentinels() {
+        public List<HostAndPort> sentinelAddresses() {
             return addresses;
         }
 
         @Override
-        public List<HostAndPort> fallbacks(int round) {
+        public List<HostAndPort> fallbackAddresses(int round) {
             return List.of();
         }
 
         @Override
-        public void received(ClusterMap next) {
+        public void onMapReceived(ClusterMap next) {
             newest = next.getVersion() > newest.getVersion() ? next : newest;
             received.incrementAndGet();
         }
@@ -152,7 +152,7 @@ class SentinelStreamsTest {
     @Test
     void nodeLeavesASilentSentinelAfterASecond() {
         var node = connect(ID, 2);
-        nowNs.addAndGet(SentinelStreams.SILENCE_NS_MAX - 1);
+        nowNs.addAndGet(SentinelStreams.HEARTBEAT_TIMEOUT_NS - 1);
         send(1, node);
         assertEquals(addresses.get(0).toString(), node.asked());
         nowNs.incrementAndGet();
@@ -175,7 +175,7 @@ class SentinelStreamsTest {
     void slowSentinelsGetOneConnectionEachAndTheSpareOneIsClosedLater() {
         var node = connect(ID, 2);
         for (int i = 0; i < 20; i++) {
-            nowNs.addAndGet(3 * SentinelStreams.SILENCE_NS_MAX);
+            nowNs.addAndGet(3 * SentinelStreams.HEARTBEAT_TIMEOUT_NS);
             node.check();
             send(0, node);
             send(1, node);
@@ -186,8 +186,10 @@ class SentinelStreamsTest {
         assertEquals(List.of(1, 1, 1), calls());
 
         // Steps that are shorter than the timeout, because the node also checks by itself.
-        for (long ns = 0; ns <= SentinelStreams.SPARE_NS; ns += SentinelStreams.SILENCE_NS_MAX - 1) {
-            nowNs.addAndGet(SentinelStreams.SILENCE_NS_MAX - 1);
+        for (long ns = 0;
+                ns <= SentinelStreams.SPARE_STREAM_RETENTION_NS;
+                ns += SentinelStreams.HEARTBEAT_TIMEOUT_NS - 1) {
+            nowNs.addAndGet(SentinelStreams.HEARTBEAT_TIMEOUT_NS - 1);
             send(0, node);
             send(1, node);
         }
@@ -218,7 +220,7 @@ class SentinelStreamsTest {
             sentinels.get(0).send(nothing);
         }
 
-        Await.until("the stream ends", () -> node.streams.failure().getCause() instanceof IllegalStateException);
+        Await.until("the stream ends", () -> node.streams.lastFailure().getCause() instanceof IllegalStateException);
     }
 
     @Test
@@ -234,7 +236,7 @@ class SentinelStreamsTest {
         addresses.subList(1, 3).clear();
         var node = connect(ID, 1);
 
-        pauseNs.set(10 * SentinelStreams.SILENCE_NS_MAX);
+        pauseNs.set(10 * SentinelStreams.HEARTBEAT_TIMEOUT_NS);
         send(0, node);
         send(0, node);
 

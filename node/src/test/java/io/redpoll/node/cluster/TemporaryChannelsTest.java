@@ -20,14 +20,14 @@ class TemporaryChannelsTest {
         Runnable caller = () -> channels.call(node, _ -> begun.incrementAndGet() + reply.join());
 
         var callers = Stream.generate(() -> Thread.startVirtualThread(caller))
-                .limit(TemporaryChannels.OPEN_MAX + 1)
+                .limit(TemporaryChannels.OPEN_CHANNELS_MAX + 1)
                 .toList();
 
-        Await.until("all but one have begun", () -> begun.get() >= TemporaryChannels.OPEN_MAX);
+        Await.until("all but one have begun", () -> begun.get() >= TemporaryChannels.OPEN_CHANNELS_MAX);
         Await.until(
                 "one waits for its turn",
                 () -> callers.stream().anyMatch(thread -> thread.getState() == Thread.State.TIMED_WAITING));
-        assertEquals(TemporaryChannels.OPEN_MAX, begun.get());
+        assertEquals(TemporaryChannels.OPEN_CHANNELS_MAX, begun.get());
         reply.complete("");
         for (var thread : callers) {
             thread.join();

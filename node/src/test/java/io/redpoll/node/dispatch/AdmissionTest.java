@@ -47,12 +47,12 @@ class AdmissionTest {
     enum Rule {
         SAVE_FAILED("MISCONF", ServingState.SAVE_FAILED),
         DISK_FULL("MISCONF", ServingState.DISK_FULL),
-        FEW_REPLICAS("NOREPLICAS", ServingState.FEW_REPLICAS),
-        CUT_OFF("NOREPLICAS", ServingState.CUT_OFF),
-        CUT_OFF_IN_CLUSTER("CLUSTERDOWN", ServingState.CUT_OFF | ServingState.CLUSTER),
+        FEW_REPLICAS("NOREPLICAS", ServingState.TOO_FEW_REPLICAS),
+        CUT_OFF("NOREPLICAS", ServingState.LEASE_EXPIRED),
+        CUT_OFF_IN_CLUSTER("CLUSTERDOWN", ServingState.LEASE_EXPIRED | ServingState.CLUSTER_MODE),
         REPLICA("READONLY", ServingState.REPLICA),
         LOADING("LOADING", ServingState.LOADING),
-        BUSY_SCRIPT("BUSY", ServingState.BUSY),
+        BUSY_SCRIPT("BUSY", ServingState.SCRIPT_BUSY),
         NO_MEMORY("OOM", 0);
 
         private final String code;
@@ -144,7 +144,7 @@ class AdmissionTest {
         state.restrict(rule.restriction);
         var replies = way.lines().stream().map(client::ask).toList();
         assertTrue(replies.stream().anyMatch(reply -> reply.contains(rule.code + " ")), replies::toString);
-        state.lift(rule.restriction);
+        state.liftRestrictions(rule.restriction);
         config.maxmemoryBytes(0);
         assertEquals("$3\r\nold", client.ask("GET {k}"));
         assertEquals("+OK", client.ask("SET {k} next"), "it goes on as before");
@@ -174,7 +174,7 @@ class AdmissionTest {
         state.restrict(rule.restriction);
         var reply = client.ask("EXEC");
         assertTrue(reply.startsWith("-") && reply.contains(rule.code + " "), reply);
-        state.lift(rule.restriction);
+        state.liftRestrictions(rule.restriction);
         config.maxmemoryBytes(0);
         assertEquals("$3\r\nold", client.ask("GET {k}"));
     }
@@ -200,11 +200,11 @@ class AdmissionTest {
         var state = new ServingState(false, TwoNodes.SELF);
         var dispatch = dispatch(state);
         var client = begin(dispatch);
-        dispatch.pauses().begin(ServingState.PAUSED);
+        dispatch.pauses().begin(ServingState.PAUSED_FOR_HAND_OVER);
         var replies = way.lines().stream().map(client::ask).toList();
         assertEquals("", replies.getLast());
         assertEquals("$3\r\nold", loop.client(dispatch).ask("GET {k}"));
-        dispatch.pauses().end(ServingState.PAUSED);
+        dispatch.pauses().end(ServingState.PAUSED_FOR_HAND_OVER);
         loop.runTasks();
         assertTrue(client.ask(way.lines().getLast()).endsWith("OK"), "it is sent again, as the connection does");
     }
@@ -226,9 +226,9 @@ class AdmissionTest {
     @EnumSource(Way.class)
     void writeIsRedirectedOnEveryPath(Way way) {
         var state = new ServingState(true, TwoNodes.SELF);
-        state.slots(TwoNodes.map(TwoNodes.SELF));
+        state.setSlotMap(TwoNodes.map(TwoNodes.SELF));
         var client = begin(dispatch(state));
-        state.slots(TwoNodes.map(TwoNodes.OTHER));
+        state.setSlotMap(TwoNodes.map(TwoNodes.OTHER));
         var replies = way.lines().stream().map(client::ask).toList();
         assertTrue(replies.stream().anyMatch(reply -> reply.startsWith("-MOVED ")), replies::toString);
     }
@@ -247,7 +247,7 @@ class AdmissionTest {
         dispatch.keyWaits().resumeAll();
         loop.runTasks();
         assertEquals("", blocked.takeReplies());
-        state.lift(rule.restriction);
+        state.liftRestrictions(rule.restriction);
         config.maxmemoryBytes(0);
         assertEquals(":1", writer.ask("LPUSH from x"));
         loop.runTasks();
@@ -257,9 +257,9 @@ class AdmissionTest {
     @Test
     void masterThatIsCutOffRefusesReadsIfConfigured() {
         var state = new ServingState(true, TwoNodes.SELF);
-        state.slots(TwoNodes.map(TwoNodes.SELF));
+        state.setSlotMap(TwoNodes.map(TwoNodes.SELF));
         var client = begin(dispatch(state));
-        state.restrict(ServingState.CUT_OFF);
+        state.restrict(ServingState.LEASE_EXPIRED);
         assertEquals("$3\r\nold", client.ask("GET {k}"));
         state.configure(new ClusterDownConfig(ClusterDownConfig.Coverage.NO, false, true));
         assertEquals("-CLUSTERDOWN The cluster is down", client.ask("GET {k}"));
@@ -270,7 +270,7 @@ class AdmissionTest {
     @Test
     void transactionOnTwoSlotsIsRefused() {
         var state = new ServingState(true, TwoNodes.SELF);
-        state.slots(TwoNodes.map(TwoNodes.SELF));
+        state.setSlotMap(TwoNodes.map(TwoNodes.SELF));
         var client = begin(dispatch(state));
         client.ask("MULTI");
         client.ask("SET a 1");

@@ -121,7 +121,7 @@ class KeyWaitsTest {
     @Test
     void retriesDoNotPileUp() {
         var state = new ServingState(true, TwoNodes.SELF);
-        state.slots(TwoNodes.map(TwoNodes.SELF));
+        state.setSlotMap(TwoNodes.map(TwoNodes.SELF));
         var dispatch = dispatch(state);
         loop.client(dispatch).ask("BLPOP foo 0");
         loop.runTasks();
@@ -143,14 +143,14 @@ class KeyWaitsTest {
     @Test
     void blockedClientIsRedirectedWhenItsSlotMoves() {
         var state = new ServingState(true, TwoNodes.SELF);
-        state.slots(TwoNodes.map(TwoNodes.SELF));
+        state.setSlotMap(TwoNodes.map(TwoNodes.SELF));
         var dispatch = dispatch(state);
         var client = loop.client(dispatch);
         assertEquals("", client.ask("BLPOP foo 0"));
         dispatch.keyWaits().redirectAll();
         loop.runTasks();
         assertTrue(client.session.isWaiting());
-        state.slots(TwoNodes.map(TwoNodes.OTHER));
+        state.setSlotMap(TwoNodes.map(TwoNodes.OTHER));
         dispatch.keyWaits().redirectAll();
         loop.runTasks();
         assertEquals("-MOVED 12182 there:2", client.takeReplies());
@@ -215,14 +215,14 @@ class KeyWaitsTest {
         var dispatch = dispatch(state);
         var waiting = loop.client(dispatch);
         assertEquals("", waiting.ask("BLPOP foo 0"));
-        state.restrict(ServingState.PAUSED);
+        state.restrict(ServingState.PAUSED_FOR_HAND_OVER);
         try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$5\r\nRPUSH\r\n$3\r\nfoo\r\n$1\r\nx\r\n");
             applier.apply(0, record.address(), record.length());
         }
         loop.runTasks();
         assertEquals("", waiting.takeReplies());
-        dispatch.pauses().end(ServingState.PAUSED);
+        dispatch.pauses().end(ServingState.PAUSED_FOR_HAND_OVER);
         loop.runTasks();
         assertEquals("*2\r\n$3\r\nfoo\r\n$1\r\nx", waiting.takeReplies());
     }

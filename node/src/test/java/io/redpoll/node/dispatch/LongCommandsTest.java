@@ -22,11 +22,11 @@ class LongCommandsTest {
         var one = scripts.begin(false);
         var other = scripts.begin(true);
         one.markOverdue();
-        assertFalse(state.is(ServingState.BUSY), "its keys alone are held");
+        assertFalse(state.is(ServingState.SCRIPT_BUSY), "its keys alone are held");
         other.markOverdue();
-        assertTrue(state.is(ServingState.BUSY));
+        assertTrue(state.is(ServingState.SCRIPT_BUSY));
         other.end();
-        assertFalse(state.is(ServingState.BUSY));
+        assertFalse(state.is(ServingState.SCRIPT_BUSY));
         assertTrue(state.is(ServingState.LONG_COMMAND));
         one.end();
         assertFalse(state.is(ServingState.LONG_COMMAND));
@@ -38,7 +38,7 @@ class LongCommandsTest {
         var script = scripts.begin(true);
         script.end();
         script.markOverdue();
-        assertFalse(state.is(ServingState.BUSY));
+        assertFalse(state.is(ServingState.SCRIPT_BUSY));
         assertFalse(scripts.isAnyRunning());
     }
 

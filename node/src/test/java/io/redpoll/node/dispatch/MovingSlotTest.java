@@ -82,7 +82,7 @@ class MovingSlotTest {
     private final ManualLoop.Client client;
 
     MovingSlotTest() {
-        state.slots(map(SELF, null));
+        state.setSlotMap(map(SELF, null));
         client = loop.client(dispatch);
         assertEquals("+OK", client.ask("MSET {k}1 one {k}2 two"));
     }
@@ -174,7 +174,7 @@ class MovingSlotTest {
             GONE,     false, 1, 0, MOVED
             """)
     void aCommandRunsWhereItsKeysAre(String slot, boolean isAsking, int present, int missing, String outcome) {
-        state.slots(
+        state.setSlotMap(
                 switch (slot) {
                     case "LEAVING" -> map(SELF, OTHER);
                     case "ARRIVING" -> map(OTHER, SELF);
@@ -230,7 +230,7 @@ class MovingSlotTest {
     /// Otherwise a key could remain when the slot gets its new owner.
     @Test
     void noKeyIsCreatedInASlotThatIsLeaving() {
-        state.slots(map(SELF, OTHER));
+        state.setSlotMap(map(SELF, OTHER));
         assertEquals(ASK, client.ask("SET {k}new 1"));
         assertEquals(ASK, client.ask("LPUSH {k}new 1"));
         assertEquals(TRYAGAIN, client.ask("COPY {k}1 {k}new"));
@@ -244,7 +244,7 @@ class MovingSlotTest {
     /// Redis avoids this by blocking all clients during a MIGRATE.
     @Test
     void redirectWaitsUntilMigrateHasDeletedTheCopy() {
-        state.slots(map(SELF, OTHER));
+        state.setSlotMap(map(SELF, OTHER));
         var name = "{k}1".getBytes(StandardCharsets.US_ASCII);
         dispatch.keysInTransit().add(0, name);
         assertEquals("$3\r\none", client.ask("GET {k}1"));
@@ -259,7 +259,7 @@ class MovingSlotTest {
     /// In Redis this script fails half-way, because the second call does not find the key.
     @Test
     void aScriptMayReplaceAKeyThatItDeclared() {
-        state.slots(map(SELF, OTHER));
+        state.setSlotMap(map(SELF, OTHER));
         assertEquals("+OK", client.ask("EVAL \"redis.call('DEL',KEYS[1]) return redis.call('SET',KEYS[1],1)\" 1 {k}1"));
     }
 
@@ -270,15 +270,16 @@ class MovingSlotTest {
                 + " return redis.call('SET',ARGV[1],'late')\" 1 other ";
         assertEquals("+OK", client.ask(script + "other"));
         state.restrict(ServingState.SLOTS_FROZEN);
-        state.freeze(List.of(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT).build()));
+        state.setFrozenSlots(
+                List.of(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT).build()));
         assertTrue(client.ask(script + "{k}1").startsWith("-ERR Script has written and now needs an undeclared key"));
-        state.freeze(List.of());
+        state.setFrozenSlots(List.of());
         assertEquals("$3\r\none", client.ask("GET {k}1"));
     }
 
     @Test
     void repeatedKeyCountsOnce() {
-        state.slots(map(OTHER, SELF));
+        state.setSlotMap(map(OTHER, SELF));
         client.ask("ASKING");
         assertEquals("*2\r\n$-1\r\n$-1", client.ask("MGET {k}9 {k}9"));
     }
@@ -288,7 +289,7 @@ class MovingSlotTest {
         assertEquals("+OK", client.ask("SET {k}1 1 PX 1"));
         long setMs = Clock.SYSTEM.nowMs();
         Await.until("the key has expired", () -> Clock.SYSTEM.nowMs() > setMs + 1);
-        state.slots(map(SELF, OTHER));
+        state.setSlotMap(map(SELF, OTHER));
         assertEquals(ASK, client.ask("GET {k}1"));
     }
 
@@ -296,11 +297,11 @@ class MovingSlotTest {
     void aClientBlockedHereIsSentToTheNewOwner() {
         var blocked = loop.client(dispatch);
         assertEquals("", blocked.ask("BLPOP {k}list 0"));
-        state.slots(map(SELF, OTHER));
+        state.setSlotMap(map(SELF, OTHER));
         dispatch.keyWaits().redirectAll();
         loop.runTasks();
         assertEquals("", blocked.takeReplies());
-        state.slots(map(OTHER, null));
+        state.setSlotMap(map(OTHER, null));
         dispatch.keyWaits().redirectAll();
         loop.runTasks();
         assertEquals(MOVED, blocked.takeReplies());
@@ -308,13 +309,13 @@ class MovingSlotTest {
 
     @Test
     void clientAdmittedByAskingStaysBlocked() {
-        state.slots(map(OTHER, SELF));
+        state.setSlotMap(map(OTHER, SELF));
         var blocked = loop.client(dispatch);
         assertEquals("+OK", blocked.ask("ASKING"));
         assertEquals("", blocked.ask("BLPOP {k}list 0"));
         loop.runTasks();
         assertEquals("", blocked.takeReplies());
-        state.slots(map(SELF, null));
+        state.setSlotMap(map(SELF, null));
         dispatch.keyWaits().redirectAll();
         loop.runTasks();
         assertEquals(":1", client.ask("LPUSH {k}list x"));
@@ -327,10 +328,10 @@ class MovingSlotTest {
     /// earlier move.
     @Test
     void redirectedClientWaitsForTheNewClusterMap() {
-        state.slots(map(OTHER, null));
+        state.setSlotMap(map(OTHER, null));
         assertEquals("+OK", client.ask("ASKING"));
         assertEquals("", client.ask("SET {k}1 1"));
-        state.slots(map(OTHER, SELF));
+        state.setSlotMap(map(OTHER, SELF));
         client.session.wake();
         assertEquals(MOVED, client.ask("SET {k}1 1"), "it is sent again, as the connection does");
         assertEquals("+OK", client.ask("ASKING"));
@@ -341,11 +342,11 @@ class MovingSlotTest {
     /// After MOVED, a target that does not know yet that it is the owner would redirect the client back.
     @Test
     void formerOwnerRedirectsWithAskAtFirst() {
-        state.slots(map(SELF, OTHER));
-        var after = map(OTHER, null).map().toBuilder();
+        state.setSlotMap(map(SELF, OTHER));
+        var after = map(OTHER, null).clusterMap().toBuilder();
         after.getShardsBuilder(0)
                 .addMovedAway(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT));
-        state.slots(new SlotMap(after.build(), SELF));
+        state.setSlotMap(new SlotMap(after.build(), SELF));
         assertEquals(ASK, client.ask("GET {k}1"));
         assertTrue(client.ask("GET other").startsWith("-MOVED "));
     }
@@ -353,8 +354,8 @@ class MovingSlotTest {
     @Test
     void aTransactionFailsIfAWatchedKeyMayHaveChangedElsewhere() {
         assertEquals("+OK", client.ask("WATCH {k}new"));
-        var next = map(SELF, OTHER).map().toBuilder().setVersion(2);
-        state.slots(new SlotMap(next.build(), SELF));
+        var next = map(SELF, OTHER).clusterMap().toBuilder().setVersion(2);
+        state.setSlotMap(new SlotMap(next.build(), SELF));
         assertEquals("+OK", client.ask("MULTI"));
         assertEquals("+QUEUED", client.ask("GET {k}1"));
         assertEquals("*-1", client.ask("EXEC"), "another client may have made the key at the target");
@@ -385,11 +386,12 @@ class MovingSlotTest {
             assertEquals("+QUEUED", client.ask("SET {k}1 x"));
         }
         dispatch.pauses().begin(ServingState.SLOTS_FROZEN);
-        state.freeze(List.of(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT).build()));
+        state.setFrozenSlots(
+                List.of(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT).build()));
         assertEquals("", client.ask(command));
         assertTrue(client.session.isWaiting());
         assertEquals("+OK", loop.client(dispatch).ask("SET other 1"));
-        state.freeze(List.of());
+        state.setFrozenSlots(List.of());
         dispatch.pauses().end(ServingState.SLOTS_FROZEN);
         loop.runTasks();
         assertFalse(client.session.isWaiting());
@@ -402,9 +404,9 @@ class MovingSlotTest {
         var entry = OTHER_NODE.toBuilder()
                 .setClientAddress(ClientAddress.newBuilder().setHost("outside").setPort(3))
                 .build();
-        state.slots(map(OTHER, null, entry));
+        state.setSlotMap(map(OTHER, null, entry));
         assertEquals("-MOVED 7629 outside:3", client.ask("GET {k}1"));
-        state.slots(map(SELF, OTHER, entry));
+        state.setSlotMap(map(SELF, OTHER, entry));
         assertEquals("-ASK 7629 outside:3", client.ask("GET {k}new"));
     }
 
@@ -412,10 +414,10 @@ class MovingSlotTest {
     @ParameterizedTest
     @CsvSource({"IP, there", "HOSTNAME, there.example", "UNKNOWN_ENDPOINT, ''"})
     void clientsAreSentToThePreferredEndpoint(ClusterConfig.Endpoint type, String endpoint) {
-        state.preferredEndpoint(type);
-        state.slots(map(OTHER, null));
+        state.setPreferredEndpoint(type);
+        state.setSlotMap(map(OTHER, null));
         assertEquals("-MOVED 7629 " + endpoint + ":2", client.ask("GET {k}1"));
-        state.slots(map(SELF, OTHER));
+        state.setSlotMap(map(SELF, OTHER));
         assertEquals("-ASK 7629 " + endpoint + ":2", client.ask("GET {k}new"));
     }
 
@@ -425,8 +427,8 @@ class MovingSlotTest {
                 .setSource(OTHER)
                 .setTarget(SELF)
                 .addSlots(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT));
-        state.slots(new SlotMap(
-                map(OTHER, null).map().toBuilder().addTransfers(transfer).build(), SELF));
+        state.setSlotMap(new SlotMap(
+                map(OTHER, null).clusterMap().toBuilder().addTransfers(transfer).build(), SELF));
 
         client.ask("ASKING");
         var reply = client.ask("GET {k}1");

@@ -28,9 +28,9 @@ class RouterTest {
             var dispatch = new TestDispatch(state, keyspace, journal, slab, Clock.SYSTEM);
             dispatch.commands(CommandTable.of(new StringCommands(() -> 512L << 20)));
             try (var _ = dispatch.internalClients().open()) {
-                var old = new WeakReference<>(state.slots());
+                var old = new WeakReference<>(state.slotMap());
 
-                state.slots(SlotMap.none(TwoNodes.SELF));
+                state.setSlotMap(SlotMap.empty(TwoNodes.SELF));
 
                 Await.until("the old map is collected", () -> {
                     System.gc();

@@ -64,7 +64,7 @@ class ConcurrentMigrationsTest {
     }
 
     @BeforeEach
-    void promote() {
+    void promoteToMaster() {
         ShardCalls.promote(channel, map(range(0, 99), range(100, 199), range(200, 299)));
     }
 
@@ -136,7 +136,7 @@ class ConcurrentMigrationsTest {
     }
 
     @Test
-    void migrationNamesTheSlotsThatAnotherShardHas() throws IOException {
+    void migrationReportsSlotsThatAnotherShardOwns() throws IOException {
         assertEquals("+OK", migrate(0, 9, OTHER));
         use(map(range(10, 99), range(100, 199), range(0, 9)));
         awaitMigration("Slots are not served by this node any more: 0-9");

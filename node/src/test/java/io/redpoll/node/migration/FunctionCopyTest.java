@@ -39,7 +39,7 @@ class FunctionCopyTest {
                         new TestDispatch(new ServingState(false, "source"), keyspace, journal, slab, Clock.SYSTEM)) {
             dispatch.commands(CommandTable.of());
 
-            var refusal = FunctionCopy.send(
+            var refusal = FunctionCopy.sendFunctions(
                     dispatch.internalClients(),
                     channel,
                     ClusterMap.getDefaultInstance(),

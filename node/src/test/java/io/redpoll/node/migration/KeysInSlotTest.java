@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class KeysInSlotTest {
     @Test
-    void transactionAndScriptMayHoldTheSlotAlready() throws IOException {
+    void getkeysinslotWorksInTransactionsAndScripts() throws IOException {
         var cluster = new TwoMasterCluster();
         try {
             var client = cluster.atSource;

@@ -69,7 +69,7 @@ class MigrateCommandsTest {
     private RespClient there;
 
     @BeforeEach
-    void start() throws IOException {
+    void startNodes() throws IOException {
         node = TestServers.start();
         other = TestServers.start("--requirepass", "secret");
         here = new RespClient(node.port());
@@ -78,7 +78,7 @@ class MigrateCommandsTest {
     }
 
     @AfterEach
-    void end() throws IOException {
+    void stopNodes() throws IOException {
         here.close();
         there.close();
         node.close();

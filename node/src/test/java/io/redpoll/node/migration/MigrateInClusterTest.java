@@ -199,7 +199,7 @@ class MigrateInClusterTest {
     }
 
     @Test
-    void secondOfTwoClientsThatMoveAKeyWaits() throws IOException {
+    void secondMigrateOfTheSameKeyWaits() throws IOException {
         Relay.Action migrate = () -> {
             if (getAtTarget("{k}1").equals("$one")) {
                 other.send("MIGRATE 127.0.0.1 " + cluster.target.port() + " \"\" 0 10000 REPLACE KEYS {k}2 {k}1");

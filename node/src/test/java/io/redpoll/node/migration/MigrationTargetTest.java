@@ -23,7 +23,7 @@ class MigrationTargetTest {
                 var accepted = server.accept()) {
             accepted.getOutputStream().write(("\r".repeat(5_000) + "+OK\r\n").getBytes(US_ASCII));
 
-            var failure = assertThrows(IOException.class, target::read);
+            var failure = assertThrows(IOException.class, target::readReply);
             assertEquals("the reply is too long for a single line", failure.getMessage());
         }
     }

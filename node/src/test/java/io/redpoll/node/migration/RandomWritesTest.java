@@ -27,7 +27,7 @@ class RandomWritesTest {
             "PEXPIREAT A 1");
 
     @Test
-    void targetEndsWithTheSameKeys() throws IOException {
+    void targetMatchesSourceAfterRandomWrites() throws IOException {
         var random = new Random(Seed.get());
         try (var cluster = new TwoMasterCluster()) {
             for (var tag : List.of("{b}", "{c}")) {

@@ -34,7 +34,7 @@ class RateLimitTest {
     void limitsBytesPerSecond() throws Exception {
         var limit = new RateLimit(2 * MEGABYTE, clock);
         for (int i = 0; i <= 20; i++) {
-            limit.await(MEGABYTE, () -> false);
+            limit.acquire(MEGABYTE, () -> false);
         }
         assertEquals(10, clock.seconds());
     }
@@ -42,20 +42,20 @@ class RateLimitTest {
     @Test
     void doesNotBurstAfterAPause() throws Exception {
         var limit = new RateLimit(MEGABYTE, clock);
-        limit.await(MEGABYTE, () -> false);
+        limit.acquire(MEGABYTE, () -> false);
         clock.nowNs += TimeUnit.SECONDS.toNanos(100);
-        limit.await(MEGABYTE, () -> false);
-        limit.await(MEGABYTE, () -> false);
+        limit.acquire(MEGABYTE, () -> false);
+        limit.acquire(MEGABYTE, () -> false);
         assertEquals(101, clock.seconds());
     }
 
     @Test
     void doesNotWaitWithoutALimitOrWhenCancelled() throws Exception {
-        var none = new RateLimit(RateLimit.NONE, clock);
+        var none = new RateLimit(RateLimit.UNLIMITED, clock);
         var limit = new RateLimit(1, clock);
         for (int i = 0; i < 10; i++) {
-            none.await(MEGABYTE, () -> false);
-            limit.await(MEGABYTE, () -> true);
+            none.acquire(MEGABYTE, () -> false);
+            limit.acquire(MEGABYTE, () -> true);
         }
         assertEquals(0, clock.seconds());
     }

@@ -54,14 +54,14 @@ class SlotMigrationsTest {
     }
 
     @Test
-    void targetHasTheKeysAfterwards() throws IOException {
+    void targetHasTheKeysAfterTheMigration() throws IOException {
         cluster.atSource.ask("MSET {k}1 one {k}2 two");
         migrateUntil("success");
         assertEquals("[$one, $two]", cluster.atTarget.ask("MGET {k}1 {k}2"));
     }
 
     @Test
-    void cacheReceivesMoreThanItsMemoryInSteps() throws IOException {
+    void evictingTargetReceivesMoreThanItsMemoryInBatches() throws IOException {
         cluster.atTarget.ask("CONFIG SET maxmemory 20mb maxmemory-policy allkeys-lru");
         for (int i = 0; i < 400; i++) {
             cluster.atSource.ask("SETRANGE " + i + " 100000 x");
@@ -268,7 +268,7 @@ class SlotMigrationsTest {
 
     /// The stream remembers the producer's message, although it has deleted it.
     @Test
-    void commandsThatOnlyServersMayRunArrive() throws IOException {
+    void targetAcceptsServerOnlyCommands() throws IOException {
         cluster.atSource.ask("XADD {k} IDMP producer message MAXLEN 0 * field value");
 
         migrateUntil("success");

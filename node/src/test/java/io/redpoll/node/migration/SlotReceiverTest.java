@@ -49,8 +49,7 @@ class SlotReceiverTest {
             CLUSTER FLUSHSLOT 7629,   '-ERR Hash slot 7629 is moving to this node, try again later', ''
             """)
     @Rotates
-    void noKeysAreConfirmedThatAClientHasDeletedMeanwhile(String command, String reply, String refusal)
-            throws Exception {
+    void keysDeletedByAClientAreNotConfirmed(String command, String reply, String refusal) throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var channel = channelToTarget(cluster);
             var answers = new LinkedBlockingQueue<SlotsReceived>();
@@ -346,7 +345,7 @@ class SlotReceiverTest {
         var ceiling =
                 new MemoryCeiling(256 << 20, () -> readings.incrementAndGet() < 3 ? 256 << 20 : 0, System::nanoTime);
 
-        assertTrue(SlotReceiver.hasRoomSoon(ceiling, 1 << 20));
+        assertTrue(SlotReceiver.awaitMemoryRoom(ceiling, 1 << 20));
     }
 
     @Test

@@ -63,7 +63,7 @@ class FullSyncMemoryTest {
     }
 
     @Test
-    void dataOfANodeReplacesTheOldWithinMaxmemory() throws IOException {
+    void fullSyncFromANodeStaysWithinMaxmemory() throws IOException {
         try (var master = new TestNode(directory.resolve("master"), Ports.take())) {
             for (int i = 0; i < KEYS; i++) {
                 master.call("SET new" + i + " " + VALUE);
@@ -81,7 +81,7 @@ class FullSyncMemoryTest {
     @Test
     @Needs(REAL_SERVER)
     @Rotates
-    void dataOfARedisServerReplacesTheOldWithinMaxmemory() throws IOException {
+    void fullSyncFromRedisStaysWithinMaxmemory() throws IOException {
         try (var redis = new RedisServer(directory);
                 var master = new RespClient(redis.port())) {
             for (int i = 0; i < KEYS; i++) {

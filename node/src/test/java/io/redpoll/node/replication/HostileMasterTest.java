@@ -145,7 +145,7 @@ class HostileMasterTest {
 
     @ParameterizedTest
     @MethodSource("badGreetings")
-    void badGreetingIsRefused(List<Welcome.Builder> greetings) throws Exception {
+    void invalidHandshakeIsRefused(List<Welcome.Builder> greetings) throws Exception {
         try (var master = new FakeMaster();
                 var node = start();
                 var client = new RespClient(node.port())) {
@@ -224,7 +224,7 @@ class HostileMasterTest {
     }
 
     @Test
-    void resultOfAScriptIsDropped() throws Exception {
+    void largeResultOfAReplicatedScriptIsDiscarded() throws Exception {
         var script = "local s, t = string.rep('x', 1e6), {} for i = 1, 500 do t[i] = s end return t";
         try (var redis = new FakeRedis();
                 var node = NodeProcess.limitedTo(256, directory, "--replicaof", "127.0.0.1 " + redis.port());
@@ -334,7 +334,7 @@ class HostileMasterTest {
     }
 
     @Test
-    void replicaPausesBetweenChangesOfTheProtocol() throws IOException {
+    void replicaWaitsBetweenProtocolSwitches() throws IOException {
         try (var redis = new FakeRedis();
                 var node = start();
                 var client = new RespClient(node.port())) {

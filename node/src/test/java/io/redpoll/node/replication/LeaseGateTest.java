@@ -22,7 +22,9 @@ class LeaseGateTest {
                 var writer = new TestClient(master.port);
                 var blocked = new TestClient(master.port)) {
             var terms = LeaseTerms.newBuilder().addSuccessors("silent");
-            master.member.requests().leaseTerms(terms.setDurationMs(600_000).build());
+            master.member
+                    .sentinelRequests()
+                    .applyLeaseTerms(terms.setDurationMs(600_000).build());
             blocked.send("BLPOP list 0");
             writer.send("RPUSH list a b");
             Await.until("reads go on", () -> master.call("LRANGE list 0 -1").equals("[b]"));
@@ -30,14 +32,16 @@ class LeaseGateTest {
             assertFalse(writer.hasReply() || blocked.hasReply());
 
             master.member
-                    .requests()
-                    .leaseGranted(LeaseRequest.newBuilder()
+                    .sentinelRequests()
+                    .onLeaseGranted(LeaseRequest.newBuilder()
                             .setFromNs(System.nanoTime())
                             .build());
             assertEquals("2", writer.read());
             assertEquals("[list, a]", blocked.read());
 
-            master.member.requests().leaseTerms(terms.setDurationMs(1).build());
+            master.member
+                    .sentinelRequests()
+                    .applyLeaseTerms(terms.setDurationMs(1).build());
             long shortenedAtNs = System.nanoTime();
             Await.until("the lease has expired", () -> System.nanoTime() - shortenedAtNs > 1_000_000);
             writer.send("SET key lost");

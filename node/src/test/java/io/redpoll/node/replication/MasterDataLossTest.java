@@ -46,7 +46,7 @@ class MasterDataLossTest {
         master.call("MSET price 10 lost 1");
         replica.awaitSync(master);
         TestNode.await(
-                "the first sync to end", () -> !replica.masterLink().master().mayReplace());
+                "the first sync to end", () -> !replica.masterLink().master().mayReplaceData());
         nodes.stop(master);
         var again = nodes.start(restart == Restart.IN_NEW_DIRECTORY ? "new" : "master", masterPort);
         again.call("SET price 20");
@@ -78,7 +78,7 @@ class MasterDataLossTest {
     }
 
     @Test
-    void replicaThatIsToldToRefuseServesNoReads() throws IOException {
+    void replicaConfiguredToRefuseDataLossServesNoReads() throws IOException {
         var replica = startReplica("--replica-on-master-data-loss", "refuse");
         var master = loseData(replica, Restart.EMPTY);
         TestNode.await("MASTERDOWN", () -> replica.call("GET price").startsWith("MASTERDOWN"));

@@ -104,7 +104,7 @@ class MissingWriteTest {
             stream.welcome();
             stream.snapshot("", false, true);
             TestNode.await(
-                    "the data to be on disk", () -> !a.masterLink().master().mayReplace());
+                    "the data to be on disk", () -> !a.masterLink().master().mayReplaceData());
             stream.frames(1000, FakeMaster.frame(FakeMaster.command("SET", "k", "1", "OPTION-OF-NEXT-VERSION")), false);
             TestNode.await("the replica to notice", () -> !a.status().getCaughtUp());
 
@@ -117,7 +117,7 @@ class MissingWriteTest {
     }
 
     @Test
-    void replicasOfAMasterThatLacksAWriteLoseIt() {
+    void replicasDiscardAWriteThatTheirMasterLacks() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB, "--databases", "4", "--appendonly", "yes");
         var c = nodes.start("c", portC);
@@ -142,7 +142,7 @@ class MissingWriteTest {
     }
 
     @Test
-    void existingReplicasOfAMasterThatLacksAWriteLoseItToo() throws IOException {
+    void existingReplicasAlsoDiscardAWriteThatTheirMasterLacks() throws IOException {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB, "--databases", "4");
         var c = nodes.start("c", portC);

@@ -46,7 +46,7 @@ class ReplicaLimitsTest {
             .build();
 
     @Test
-    void backupsAreLimited() throws Exception {
+    void concurrentBackupsAreLimited() throws Exception {
         try (var node = TestServers.start();
                 var tool = new TestPeer(node.port())) {
             try (var hostile = new TestPeer(node.port())) {
@@ -97,7 +97,7 @@ class ReplicaLimitsTest {
 
     @Test
     @Tag("slow")
-    void clientThatDoesNotReadItsFileIsDisconnected() throws Exception {
+    void clientThatDoesNotReadItsRdbFileIsDisconnected() throws Exception {
         try (var node = TestServers.start("--repl-timeout", "1", "--rdbcompression", "no");
                 var client = new RespClient(node.port());
                 var stalled = new RespClient(node.port())) {
@@ -142,7 +142,7 @@ class ReplicaLimitsTest {
             var excess = ReplicationGrpc.newBlockingV2Stub(other.channel).stream();
             excess.write(hello(ConnectedReplicas.REPLICAS_MAX));
             assertEquals(
-                    ConnectedReplicas.TOO_MANY,
+                    ConnectedReplicas.TOO_MANY_REPLICAS_ERROR,
                     Objects.requireNonNull(excess.read()).getRefusal().getReason());
         }
     }

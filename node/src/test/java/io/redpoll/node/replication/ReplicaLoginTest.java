@@ -31,7 +31,7 @@ class ReplicaLoginTest {
     }
 
     @Test
-    void replicaWithoutALoginGetsNoDataAndNamesTheDirective(@TempDir Path directory) throws IOException {
+    void replicaWithoutCredentialsGetsNoDataAndNamesTheMissingSetting(@TempDir Path directory) throws IOException {
         var users = Files.writeString(directory.resolve("users.acl"), "user default off\nuser admin on >A ~* +@all\n");
         var reason = "Unable to AUTH to MASTER: NOAUTH Authentication required. Set masteruser and masterauth";
         try (var log = new LogWatch();

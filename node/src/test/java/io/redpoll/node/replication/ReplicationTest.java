@@ -299,7 +299,7 @@ class ReplicationTest {
             }
         }
         b.call("REPLICAOF 127.0.0.1 " + portA);
-        TestNode.await("a part of the snapshot", () -> b.masterLink().syncBytes() > 0);
+        TestNode.await("a part of the snapshot", () -> b.masterLink().syncReceivedBytes() > 0);
         boolean midway = b.status().getKeys() == 1;
         nodes.stop(a);
         if (midway && b.status().getKeys() == 1) {
@@ -399,7 +399,7 @@ class ReplicationTest {
     void replicaAcknowledgesWhileItGetsOnlyPublishedMessages() {
         var a = nodes.start("a", portA);
         nodes.start("b", portB).replicaOf(a);
-        var replica = a.member.replicas().nodes().getFirst();
+        var replica = a.member.replicas().grpcReplicas().getFirst();
         long afterSyncNs = replica.heardAtNs() + TimeUnit.MILLISECONDS.toNanos(900);
         Await.until("a later acknowledgement", Duration.ofSeconds(10), () -> {
             replica.publish(Publication.getDefaultInstance());

@@ -110,7 +110,7 @@ class RestartFromOldFilesTest {
         var restarted = nodes.start("b", portB);
         assertTrue(restarted.promise(2, "S").hasFilePosition());
 
-        restarted.member.identity().join("c".repeat(40));
+        restarted.member.identity().joinShard("c".repeat(40));
 
         assertFalse(restarted.promise(3, "S").hasFilePosition());
     }
@@ -138,7 +138,7 @@ class RestartFromOldFilesTest {
     void nodeReportsItsWritesDuringItsFinalSnapshot() {
         var a = nodes.start("a", portA);
         a.call("SET k 1");
-        a.member.data().state().restrict(ServingState.ENDING);
+        a.member.data().state().restrict(ServingState.SHUTTING_DOWN);
 
         var promise = a.promise(2, "S");
 
@@ -147,13 +147,13 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void logOfAFormerShardCountsAsEmpty() throws IOException {
+    void appendOnlyFileOfAFormerShardCountsAsEmpty() throws IOException {
         var a = nodes.start("a", portA, AOF);
         var coordinator = "S/" + a.member.identity().shardId();
         assertTrue(a.promise(2, coordinator).getGranted());
         assertTrue(a.promote(2, coordinator).getPromoted());
         a.call("SET k 1");
-        a.member.identity().join("c".repeat(40));
+        a.member.identity().joinShard("c".repeat(40));
 
         var promise = a.promise(3, "S");
 
@@ -328,6 +328,7 @@ class RestartFromOldFilesTest {
     /// Waits until the master has enough replicas to accept writes.
     private static void awaitStrict(TestNode master) {
         TestNode.await(
-                "enough replicas", () -> master.member.checks().strictState().equals("ok"));
+                "enough replicas",
+                () -> master.member.servingChecks().strictState().equals("ok"));
     }
 }

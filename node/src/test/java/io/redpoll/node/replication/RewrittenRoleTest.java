@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /// The directive `replicaof` when the role changes without REPLICAOF.
 class RewrittenRoleTest {
     @Test
-    void operatorMayUndoARewrite(@TempDir Path directory) throws Exception {
+    void operatorMayUndoAConfigRewrite(@TempDir Path directory) throws Exception {
         var file = Files.writeString(directory.resolve("redis.conf"), "");
         try (var node = TestServers.start(file);
                 var client = new RespClient(node.port())) {
@@ -63,7 +63,7 @@ class RewrittenRoleTest {
     }
 
     @Test
-    void changesOfOneTransactionRunInOrderAndEndNoLaterWait() throws Exception {
+    void roleChangesInATransactionRunInOrderAndWakeNoLaterCommand() throws Exception {
         int pairs = 20;
         try (var node = TestServers.start();
                 var client = new RespClient(node.port());

@@ -51,7 +51,7 @@ class ShutdownTest {
     }
 
     @BeforeEach
-    void replicaStandsStill() throws IOException {
+    void startMasterAndFrozenReplica() throws IOException {
         master = node("master", "--shutdown-timeout", "600");
         replica = node("replica", "--replicaof", "127.0.0.1 " + master.port);
         try (var peer = new RespClient(master.port)) {
@@ -62,7 +62,7 @@ class ShutdownTest {
     }
 
     @AfterEach
-    void end() {
+    void stopNodes() {
         nodes.forEach(NodeProcess::close);
     }
 

@@ -130,7 +130,7 @@ class StreamTimingTest {
         try (var node = new TestNode(directory, Ports.take())) {
             node.replicaOf(master);
             assertEquals("nil", master.call("GET key"));
-            var feed = master.member.replicas().nodes().getLast();
+            var feed = master.member.replicas().grpcReplicas().getLast();
 
             betweenTurns(() -> {
                 long blockedAtNs = System.nanoTime();

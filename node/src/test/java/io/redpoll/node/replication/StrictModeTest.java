@@ -53,7 +53,7 @@ class StrictModeTest {
         replica = new FakeReplica(master);
         Await.until(
                 "the master counts its replica",
-                () -> master.member.checks().strictState().equals("ok"));
+                () -> master.member.servingChecks().strictState().equals("ok"));
     }
 
     @AfterEach
@@ -211,7 +211,7 @@ class StrictModeTest {
             replica.awaitWrite("value");
             replica.confirmUntil(
                     "both nodes have the write on disk",
-                    () -> master.member.replicas().isAnyNodeAt(master.journal.end())
+                    () -> master.member.replicas().hasAnyNodeReceived(master.journal.end())
                             && master.journal.file().durable() == master.journal.end());
             assertNoReply(writer);
             agree(3, 1, replica.nodeId());
@@ -227,7 +227,8 @@ class StrictModeTest {
         Await.until("the master has the write", () -> agree(1, 1).getHoldersCount() > 0);
         replica.confirmReceived();
         Await.until(
-                "the replica has it in memory", () -> master.member.replicas().isAnyNodeAt(master.journal.end()));
+                "the replica has it in memory",
+                () -> master.member.replicas().hasAnyNodeReceived(master.journal.end()));
         assertEquals(List.of(master.status().getNodeId()), agree(1, 1).getHoldersList());
         replica.confirmUntil(
                 "it is a holder", () -> agree(1, 1).getHoldersList().contains(replica.nodeId()));
@@ -238,9 +239,9 @@ class StrictModeTest {
     void masterThatHasReportedStrictModeOffWaitsForANewVersion() {
         assertSentinelsAreRemembered();
         var strict = master.member.strictConfig();
-        master.member.configure(StrictConfig.OFF);
+        master.member.configureStrictMode(StrictConfig.OFF);
         assertEquals(0, agree(1, 1, replica.nodeId()).getStrictReplicas());
-        master.member.configure(strict);
+        master.member.configureStrictMode(strict);
         assertTrue(master.status().getStrictWaiting());
         assertTrue(agree(1, 1, replica.nodeId()).getNeedsNewVersion());
         assertFalse(agree(2, 1, replica.nodeId()).getNeedsNewVersion());
@@ -253,8 +254,8 @@ class StrictModeTest {
         agree(1, 1);
         replica.confirmUntil(
                 "the master misses a voter",
-                () -> !master.member.checks().strictState().equals("ok"));
-        assertEquals("waiting_for_sentinels", master.member.checks().strictState());
+                () -> !master.member.servingChecks().strictState().equals("ok"));
+        assertEquals("waiting_for_sentinels", master.member.servingChecks().strictState());
         try (var writer = new TestClient(master.port)) {
             writer.send("SET key value");
             replica.awaitWrite("value");
@@ -269,8 +270,8 @@ class StrictModeTest {
     /// @param counted the replicas that the master may count
     private AgreeReply agree(long version, int strictReplicas, String... counted) {
         return master.member
-                .requests()
-                .agree(AgreeRequest.newBuilder()
+                .sentinelRequests()
+                .handleAgreeRequest(AgreeRequest.newBuilder()
                         .setVotersVersion(version)
                         .setStrictReplicas(strictReplicas)
                         .addNodes(master.status().getNodeId())
@@ -287,7 +288,7 @@ class StrictModeTest {
         master.hasSentinels = false;
         Await.until(
                 "two replicas are needed",
-                () -> master.member.checks().strictState().equals("waiting_for_sentinels"));
+                () -> master.member.servingChecks().strictState().equals("waiting_for_sentinels"));
         try (var writer = new TestClient(master.port)) {
             writer.send("SET key value");
             replica.awaitWrite("value");
@@ -315,7 +316,7 @@ class StrictModeTest {
         master.hasSentinels = true;
         Await.until(
                 "the master remembers them",
-                () -> Files.readString(directory.resolve(LastRole.FILE)).contains("sentinels"));
+                () -> Files.readString(directory.resolve(LastRole.FILE_NAME)).contains("sentinels"));
     }
 
     @Test
@@ -324,7 +325,8 @@ class StrictModeTest {
         assertEquals("OK", master.call("SET key value"));
         replica.awaitWrite("value");
         replica.confirmReceived();
-        Await.until("the replica has the write", () -> master.member.replicas().isAnyNodeAt(master.journal.end()));
+        Await.until(
+                "the replica has the write", () -> master.member.replicas().hasAnyNodeReceived(master.journal.end()));
         assertEquals("OK", master.call("FAILOVER TIMEOUT 50"));
         Await.until("it ends", () -> master.member.failover().state() == Failover.State.NO_FAILOVER);
         assertEquals(1, master.status().getPosition().getEpoch());

@@ -202,7 +202,7 @@ public final class TestNode implements AutoCloseable {
                     timer,
                     new WatchingSentinels(MonotonicClock.SYSTEM),
                     () -> hasSentinels);
-            member.configure(StrictConfig.of(config));
+            member.configureStrictMode(StrictConfig.of(config));
             var users = new Users(new AclLog(() -> 0, session -> "", clock, new AuditLog()), () -> false);
             var kind = state.isClusterEnabled() ? PeerRights.ServerKind.CLUSTER_NODE : PeerRights.ServerKind.NODE;
             var families = new ArrayList<Family>(List.of(
@@ -228,20 +228,21 @@ public final class TestNode implements AutoCloseable {
                                     peers,
                                     new TlsContext(),
                                     timer),
-                            state::masterPeriod),
+                            state::masterGeneration),
                     new DumpCommands(() -> RdbVersion.AUTO),
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table))));
-            families.addAll(member.commands(master -> {}, null, otherKeys -> null));
+            families.addAll(member.createCommands(master -> {}, null, otherKeys -> null));
             dispatch.commands(CommandTable.of(families.toArray(Family[]::new)));
             member.start(recovery.start((_, _) -> {}));
             timer.scheduleWithFixedDelay(member::tick, 100, 100, TimeUnit.MILLISECONDS);
             expirer.start();
-            peerServer.offerServices(member.services(this::take, null, null).toArray(BindableService[]::new));
+            peerServer.offerServices(
+                    member.createGrpcServices(this::take, null, null).toArray(BindableService[]::new));
             server = new RespServer(
                     new ConfiguredLimits(config, keyspaceConfig, users),
                     1,
                     sessions,
-                    member.gate(),
+                    member.replyGate(),
                     new TlsContext(),
                     dispatch::dispatcher,
                     new LoopWatch(MonotonicClock.SYSTEM));
@@ -321,8 +322,8 @@ public final class TestNode implements AutoCloseable {
     /// Applies a cluster map, as the link to the sentinels would.
     void take(ClusterMap map) {
         var slots = new SlotMap(map, status().getNodeId());
-        state.slots(slots);
-        member.mapChanged(slots);
+        state.setSlotMap(slots);
+        member.onMapChanged(slots);
     }
 
     /// The node's entry in the map.
@@ -351,8 +352,8 @@ public final class TestNode implements AutoCloseable {
 
     private boolean hasEverything(TestNode master) {
         var id = status().getNodeId();
-        return master.member.replicas().nodes().stream()
-                .anyMatch(replica -> replica.nodeId().equals(id) && replica.received() == master.journal.end());
+        return master.member.replicas().grpcReplicas().stream()
+                .anyMatch(replica -> replica.nodeId().equals(id) && replica.receivedPosition() == master.journal.end());
     }
 
     static void await(String what, BooleanSupplier condition) {

@@ -23,12 +23,12 @@ class ValuesInPartsTest {
     Path directory;
 
     @Test
-    void partsOfAnySizeMakeTheSameData() {
+    void replicaGetsTheSameDataForAnyPartSize() {
         try (var a = new TestNode(directory.resolve("a"), Ports.take());
                 var b = new TestNode(directory.resolve("b"), Ports.take())) {
             var value = "0123456789".repeat(50);
             for (int size : new int[] {1, 2, 7, 8, 9, 100, 1000}) {
-                a.member.replicas().partBytes(size);
+                a.member.replicas().setMessageBytesMax(size);
                 a.call("SET before " + value + size);
                 a.call("HSET hash field " + value + " other " + size);
                 b.replicaOf(a);

@@ -53,12 +53,12 @@ class WatchingSentinelsTest {
     private WatchingSentinels.Stream heard(int port, Runnable onHandOver) {
         var stream = stream(port, onHandOver);
         nowNs.incrementAndGet();
-        sentinels.heard(stream, from(port));
+        sentinels.recordHeartbeat(stream, from(port));
         return stream;
     }
 
     private HandOverReply handOver() throws Exception {
-        return sentinels.handOver(30, TimeUnit.SECONDS);
+        return sentinels.requestHandOver(30, TimeUnit.SECONDS);
     }
 
     @Test
@@ -72,16 +72,16 @@ class WatchingSentinelsTest {
 
     @Test
     void sentinelsThatAreGoneOrHaveNoLeaderAreSkipped() throws Exception {
-        heard(1, () -> sentinels.handedOver(DONE));
-        heard(2, () -> sentinels.handedOver(DONE));
+        heard(1, () -> sentinels.onHandOverOutcome(DONE));
+        heard(2, () -> sentinels.onHandOverOutcome(DONE));
         heard(
                 3,
-                () -> sentinels.handedOver(
+                () -> sentinels.onHandOverOutcome(
                         HandOverReply.newBuilder().setNotLeading(true).build()));
         heard(4, () -> {
             throw Status.CANCELLED.asRuntimeException();
         });
-        heard(5, () -> sentinels.handedOver(DONE)).end();
+        heard(5, () -> sentinels.onHandOverOutcome(DONE)).end();
         assertEquals(DONE, handOver());
         assertEquals(List.of(4, 3, 2), asked);
     }
@@ -94,7 +94,7 @@ class WatchingSentinelsTest {
     @Test
     void sentinelWithAnOverlongHostIsNotRemembered() {
         var sentinel = SentinelEntry.newBuilder().setHost("x".repeat(256));
-        sentinels.heard(
+        sentinels.recordHeartbeat(
                 stream(1, () -> {}),
                 StatusRequest.newBuilder().setSentinel(sentinel).build());
         assertTrue(sentinels.isEmpty());

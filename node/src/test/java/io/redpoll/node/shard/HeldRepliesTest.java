@@ -16,7 +16,7 @@ class HeldRepliesTest {
         var sent = new ArrayList<Integer>();
         var held = new HeldReplies((_, _) -> isSafe.get());
         IntStream.range(0, 100).forEach(i -> {
-            var reply = held.reply(1, i, 0);
+            var reply = held.newCondition(1, i, 0);
             reply.notifyWhenMet(new ReplyGate.Waiter() {
                 @Override
                 public void conditionMet() {
@@ -31,7 +31,7 @@ class HeldRepliesTest {
             }
         });
         isSafe.set(true);
-        held.release();
+        held.releaseSafeReplies();
         assertEquals(List.of(7), sent);
     }
 }

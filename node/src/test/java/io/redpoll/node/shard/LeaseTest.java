@@ -28,18 +28,18 @@ class LeaseTest {
 
     @Test
     void leaseOutlivesARestart() {
-        new Lease(clock).awaitEnd();
-        assertEquals(TimeUnit.MILLISECONDS.toNanos(Lease.MS), clock.nowNs - START_NS);
+        new Lease(clock).awaitExpiry();
+        assertEquals(TimeUnit.MILLISECONDS.toNanos(Lease.DURATION_MS_MAX), clock.nowNs - START_NS);
     }
 
     @Test
     void leaseCountsFromTheLastMessage() {
         var lease = new Lease(clock);
-        lease.awaitEnd();
+        lease.awaitExpiry();
         long heardAtNs = clock.nowNs;
         lease.renew(heardAtNs, 30);
         lease.renew(heardAtNs - 10, 30);
-        lease.awaitEnd();
+        lease.awaitExpiry();
         assertEquals(TimeUnit.MILLISECONDS.toNanos(30), clock.nowNs - heardAtNs);
     }
 }

@@ -50,7 +50,7 @@ class ShardRoleTest {
                 new EmptyNode(),
                 new MasterState(),
                 identity,
-                Master.at("localhost", 1),
+                Master.atAddress("localhost", 1),
                 journal,
                 state,
                 new StrictAgreement(new Quorum(), journal, () -> true, nowNs::get),
@@ -67,8 +67,8 @@ class ShardRoleTest {
     private void acceptMasterMeanwhile(String shard, long epoch) {
         lastStepOfReplica = () -> {
             try {
-                identity.join(shard);
-                identity.promise(epoch, "another sentinel");
+                identity.joinShard(shard);
+                identity.promiseEpoch(epoch, "another sentinel");
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -88,7 +88,7 @@ class ShardRoleTest {
     /// The node disconnects its clients then. A client that has already written to the new master must not be one.
     @Test
     void nodeLearnsOfItsElectionOnceAndBeforeItIsMaster() throws IOException {
-        var request = leadRequest(role.promise(PROMISE));
+        var request = leadRequest(role.promiseEpoch(PROMISE));
         assertTrue(role.becomeMaster(request).getPromoted());
         assertTrue(role.becomeMaster(request).getPromoted());
         assertEquals(List.of(false), wasMasterWhenElected);
@@ -96,17 +96,17 @@ class ShardRoleTest {
 
     @Test
     void nodeRefusesPromotionDuringItsFinalSnapshot() throws IOException {
-        var request = leadRequest(role.promise(PROMISE));
+        var request = leadRequest(role.promiseEpoch(PROMISE));
 
-        state.restrict(ServingState.ENDING);
+        state.restrict(ServingState.SHUTTING_DOWN);
 
         assertFalse(role.becomeMaster(request).getPromoted());
     }
 
     @ParameterizedTest
     @CsvSource({"other, 1", "own, 2"})
-    void nodeDoesNotBecomeMaster(String shard, long epoch) throws IOException {
-        var promise = role.promise(PROMISE);
+    void promotionIsRefusedIfAnotherMasterWasAcceptedMeanwhile(String shard, long epoch) throws IOException {
+        var promise = role.promiseEpoch(PROMISE);
         acceptMasterMeanwhile(shard, epoch);
         assertFalse(role.becomeMaster(leadRequest(promise)).getPromoted());
         assertFalse(role.isMaster());
@@ -115,9 +115,9 @@ class ShardRoleTest {
 
     @ParameterizedTest
     @CsvSource({"other, 1", "own, 1", "own, 2"})
-    void nodeGrantsNoPromise(String shard, long epoch) throws IOException {
+    void promiseIsRefusedIfAnotherMasterWasAcceptedMeanwhile(String shard, long epoch) throws IOException {
         acceptMasterMeanwhile(shard, epoch);
-        assertFalse(role.promise(PROMISE).getGranted());
+        assertFalse(role.promiseEpoch(PROMISE).getGranted());
         assertEquals("another sentinel", identity.coordinator());
     }
 

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 /// A master with its replicas and sentinels. The test decides which messages arrive, and controls the time.
 class WriteLeaseTest {
     private static final int LEASE_MS = 2_000;
-    private static final long WAIT_MS = TimeUnit.NANOSECONDS.toMillis(WriteLease.WAIT_NS_MAX);
+    private static final long WAIT_MS = TimeUnit.NANOSECONDS.toMillis(WriteLease.RENEWAL_WAIT_NS_MAX);
     private static final long MS = 1_000_000;
 
     private long nowNs = -77_000 * MS;
@@ -35,7 +35,7 @@ class WriteLeaseTest {
 
         Master(boolean isInCluster) {
             state = new ServingState(isInCluster, "self");
-            state.masterPeriod(1);
+            state.setMasterGeneration(1);
             lease = new WriteLease(state, () -> shardId, this, () -> nowNs);
         }
 
@@ -47,7 +47,7 @@ class WriteLeaseTest {
         }
 
         void terms(String... successors) {
-            lease.terms(LeaseTerms.newBuilder()
+            lease.applyTerms(LeaseTerms.newBuilder()
                     .setShardId(state.isClusterEnabled() ? "shard" : "")
                     .setDurationMs(LEASE_MS)
                     .addAllSuccessors(List.of(successors))
@@ -55,15 +55,15 @@ class WriteLeaseTest {
         }
 
         @Override
-        public Map<String, Long> confirmations() {
+        public Map<String, Long> confirmedAtNsByReplica() {
             return confirmations;
         }
 
         @Override
-        public void askReplicas(long atNs) {}
+        public void askReplicasToRenew(long atNs) {}
 
         @Override
-        public void askSentinels(long atNs) {
+        public void askSentinelsToRenew(long atNs) {
             requests.add(atNs);
             requestCount++;
         }
@@ -74,12 +74,12 @@ class WriteLeaseTest {
             for (long passed = 0; passed < ms; passed += 100) {
                 nowNs += 100 * MS;
                 answering.forEach(replica -> confirmations.put(replica, nowNs));
-                lease.acknowledged();
+                lease.onReplicaAck();
                 if (sentinelAnswers) {
-                    List.copyOf(requests).forEach(lease::granted);
+                    List.copyOf(requests).forEach(lease::onGranted);
                 }
                 requests.clear();
-                lease.tick();
+                lease.renewIfDue();
                 isAlways &= lease.allowsReply();
             }
             return isAlways;
@@ -91,7 +91,7 @@ class WriteLeaseTest {
         }
 
         boolean isCutOff() {
-            return state.is(ServingState.CUT_OFF);
+            return state.is(ServingState.LEASE_EXPIRED);
         }
     }
 
@@ -107,7 +107,7 @@ class WriteLeaseTest {
             assertFalse(master.isCutOff());
             master.pass(100);
             assertTrue(master.isCutOff());
-            assertFalse(master.lease.tick(), "held replies are dropped");
+            assertFalse(master.lease.renewIfDue(), "held replies are dropped");
             master.pass(600_000);
             assertTrue(master.isCutOff());
 
@@ -118,7 +118,7 @@ class WriteLeaseTest {
     }
 
     @Test
-    void allReplicasOrTheSentinelsAreEnough() {
+    void eitherAllReplicasOrTheSentinelsCanRenewTheLease() {
         var master = new Master(true, "a", "b");
         master.requestCount = 0;
         master.sentinelAnswers = false;
@@ -134,7 +134,7 @@ class WriteLeaseTest {
     }
 
     @Test
-    void replicaThatTheSentinelsHaveNotNamedYetCounts() {
+    void replicaUnknownToTheSentinelsCountsAsASuccessor() {
         var master = new Master(false);
         master.terms();
         master.answering.add("a");
@@ -147,17 +147,17 @@ class WriteLeaseTest {
     }
 
     @Test
-    void masterThatWakesUpHoldsRepliesAndIsNotCutOff() {
+    void masterResumedAfterASuspensionHoldsRepliesAndIsNotCutOff() {
         var master = new Master(true, "a");
         master.isolate();
         master.pass(LEASE_MS + 100);
         long askedAtNs = nowNs;
         nowNs += 60_000 * MS;
         master.confirmations.put("a", askedAtNs);
-        master.lease.granted(askedAtNs);
-        master.lease.granted(nowNs + MS);
+        master.lease.onGranted(askedAtNs);
+        master.lease.onGranted(nowNs + MS);
         assertFalse(master.lease.allowsReply(), "the answers that have waited for it are too old");
-        assertTrue(master.lease.tick());
+        assertTrue(master.lease.renewIfDue());
         master.answering.add("a");
         assertTrue(master.pass(100));
     }
@@ -165,10 +165,10 @@ class WriteLeaseTest {
     @Test
     void masterThatHasSteppedDownRenewsNothing() {
         var master = new Master(true, "a");
-        master.state.masterPeriod(0);
-        master.lease.giveUp();
+        master.state.setMasterGeneration(0);
+        master.lease.expireEarly();
         assertFalse(master.pass(100));
-        assertFalse(master.lease.tick());
+        assertFalse(master.lease.renewIfDue());
         master.pass(60_000);
         assertFalse(master.isCutOff(), "a replica has rules of its own");
     }
@@ -194,7 +194,7 @@ class WriteLeaseTest {
     void restartedMasterWaitsBrieflyForItsSentinels() {
         var replaced = new Master(false);
         replaced.isolate();
-        replaced.lease.awaitTerms();
+        replaced.lease.holdRepliesUntilTerms();
         assertFalse(replaced.lease.allowsReply());
         replaced.terms("a");
         replaced.pass(60_000);
@@ -202,8 +202,8 @@ class WriteLeaseTest {
 
         var alone = new Master(false);
         alone.isolate();
-        alone.lease.awaitTerms();
-        alone.pass(TimeUnit.NANOSECONDS.toMillis(WriteLease.RESTART_NS));
+        alone.lease.holdRepliesUntilTerms();
+        alone.pass(TimeUnit.NANOSECONDS.toMillis(WriteLease.WAIT_AFTER_RESTART_NS));
         assertTrue(alone.pass(60_000));
     }
 
@@ -212,11 +212,11 @@ class WriteLeaseTest {
         var master = new Master(true, "a");
         master.isolate();
         master.pass(60_000);
-        master.lease.enable(false);
+        master.lease.setEnabled(false);
         assertFalse(master.isCutOff());
         assertTrue(master.pass(60_000));
 
-        master.lease.enable(true);
+        master.lease.setEnabled(true);
         assertFalse(master.lease.allowsReply());
         master.shardId = "after a reset";
         assertTrue(master.pass(60_000));
@@ -225,7 +225,7 @@ class WriteLeaseTest {
     @Test
     void masterNeedsNoLeaseAfterTermsWithoutADuration() {
         var master = new Master(true, "a");
-        master.lease.terms(LeaseTerms.getDefaultInstance());
+        master.lease.applyTerms(LeaseTerms.getDefaultInstance());
         master.isolate();
         assertTrue(master.pass(60_000));
     }

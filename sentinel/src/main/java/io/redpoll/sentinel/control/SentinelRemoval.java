@@ -50,7 +50,7 @@ public final class SentinelRemoval implements StateListener {
                 .filter(node -> !node.getFailing())
                 .map(node -> node.getId())
                 .collect(Collectors.toSet());
-        int wanted = EmbeddedSentinel.wanted(map.getNodesCount());
+        int wanted = EmbeddedSentinel.sentinelCountFor(map.getNodesCount());
         var staying = map.getSentinelsList().stream()
                 .filter(sentinel -> up.contains(sentinel.getId()))
                 .limit(wanted)

@@ -48,9 +48,9 @@ final class CommandStream implements Runnable {
     /// Under a memory limit, pieces are so large that the C library gives their memory back at once.
     private static final int PIECE_BYTES = MemoryCeiling.LIMIT_BYTES == 0 ? 64 << 10 : 1 << 20;
 
-    private static final int LARGE_BYTES = 1 << 20;
-    private static final long SLEEP_NS = TimeUnit.SECONDS.toNanos(1);
-    private static final int POSITIONS_MAX = 4096;
+    private static final int LARGE_RECORD_BYTES = 1 << 20;
+    private static final long IDLE_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final int OFFSET_MAPPINGS_MAX = 4096;
 
     /// The heap of a command that waits for the thread.
     private static final int QUEUED_COMMAND_BYTES = 200;
@@ -58,13 +58,13 @@ final class CommandStream implements Runnable {
     private static final byte[] GETACK =
             "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".getBytes(StandardCharsets.US_ASCII);
 
-    private final String id;
-    private final Reader reader;
+    private final String replicationId;
+    private final Reader journalReader;
     private final LongSupplier backlogBytes;
-    private final BacklogLimits limits = new BacklogLimits(MemoryCeiling.PROCESS);
+    private final BacklogLimits backlogLimits = new BacklogLimits(MemoryCeiling.PROCESS);
     private final MonotonicClock clock;
     private final MemoryThrottle throttle;
-    private final RecordText text = new RecordText();
+    private final RecordText recordText = new RecordText();
     private final RecordText.Sink sink = new RecordText.Sink() {
         @Override
         public void put(byte[] bytes) {
@@ -81,73 +81,74 @@ final class CommandStream implements Runnable {
     /// Commands that are not in the journal, until the thread adds them to the stream.
     private final Queue<ByteBuf> queuedCommands = new ConcurrentLinkedQueue<>();
 
-    private final HeapAccount queuedHeap = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 5);
+    private final HeapAccount queueHeapAccount = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 5);
 
     // Written under the monitor.
     private volatile boolean isUnused = true;
-    private volatile boolean ended;
+    private volatile boolean isEnded;
 
     // Guarded by the monitor.
     private final List<PsyncReplica> replicas = new ArrayList<>();
-    private final List<Joining> joining = new ArrayList<>();
-    private final long[] offsets = new long[POSITIONS_MAX];
-    private final long[] positions = new long[POSITIONS_MAX];
-    private long positionCount;
-    private Piece first;
-    private Piece last;
-    private long end;
-    private long position;
-    private long largeBytes;
-    private long largeEnd;
-    private long acknowledgementsWantedAt;
+    private final List<Joining> joiningReplicas = new ArrayList<>();
+    private final long[] mappedStreamOffsets = new long[OFFSET_MAPPINGS_MAX];
+    private final long[] mappedJournalPositions = new long[OFFSET_MAPPINGS_MAX];
+    private long mappingCount;
+    private Piece firstPiece;
+    private Piece lastPiece;
+    private long endOffset;
+    private long journalPosition;
+    private long largestRecordBytes;
+    private long largestRecordEndOffset;
+    private long ackRequestPosition;
 
     private record Joining(PsyncReplica replica, long position) {}
 
     /// Some bytes of the stream. Only the last piece grows.
     private static final class Piece {
-        final long start;
+        final long startOffset;
         final ByteBuf bytes = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, PIECE_BYTES);
 
         @Nullable
         Piece next;
 
-        Piece(long start) {
-            this.start = start;
+        Piece(long startOffset) {
+            this.startOffset = startOffset;
         }
 
-        long end() {
-            return start + bytes.writerIndex();
+        long endOffset() {
+            return startOffset + bytes.writerIndex();
         }
     }
 
     /// A replica's position in the stream. Guarded by the stream's monitor.
     static final class Cursor {
         private Piece piece;
-        private int at;
+        private int indexInPiece;
 
-        private Cursor(Piece piece, int at) {
+        private Cursor(Piece piece, int indexInPiece) {
             this.piece = piece;
-            this.at = at;
+            this.indexInPiece = indexInPiece;
         }
 
         long offset() {
-            return piece.start + at;
+            return piece.startOffset + indexInPiece;
         }
     }
 
-    /// @param reader a reader of the journal, at the position where the stream begins; closed when the stream ends
+    /// @param journalReader a reader of the journal, at the position where the stream begins; closed when the
+    ///     stream ends
     /// @param backlogBytes `repl-backlog-size`
-    CommandStream(String id, Reader reader, LongSupplier backlogBytes, MonotonicClock clock) {
-        this.id = id;
-        this.reader = reader;
+    CommandStream(String replicationId, Reader journalReader, LongSupplier backlogBytes, MonotonicClock clock) {
+        this.replicationId = replicationId;
+        this.journalReader = journalReader;
         this.backlogBytes = backlogBytes;
         this.clock = clock;
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, clock);
-        this.position = reader.endPosition();
-        this.end = position;
-        this.first = new Piece(end);
-        this.last = first;
-        recordPosition();
+        this.journalPosition = journalReader.endPosition();
+        this.endOffset = journalPosition;
+        this.firstPiece = new Piece(endOffset);
+        this.lastPiece = firstPiece;
+        recordOffsetMapping();
         this.thread = Thread.ofPlatform().name("replica-stream").daemon().unstarted(this);
     }
 
@@ -155,50 +156,50 @@ final class CommandStream implements Runnable {
         thread.start();
     }
 
-    String id() {
-        return id;
+    String replicationId() {
+        return replicationId;
     }
 
-    boolean isOver() {
-        return ended;
+    boolean isEnded() {
+        return isEnded;
     }
 
     /// Sends the stream to a replica, from a position of the journal that the stream has not reached yet. The
     /// replica gets the offset when the stream reaches it.
     ///
     /// @return false if the stream has ended
-    synchronized boolean join(PsyncReplica replica, long from) {
-        if (ended) {
+    synchronized boolean addReplica(PsyncReplica replica, long from) {
+        if (isEnded) {
             return false;
         }
-        leave(replica);
-        joining.add(new Joining(replica, from));
+        removeReplica(replica);
+        joiningReplicas.add(new Joining(replica, from));
         isUnused = false;
-        startJoiningReplicas(position);
+        startJoiningReplicas(journalPosition);
         return true;
     }
 
     /// Resumes the stream of a replica after an offset.
     ///
     /// @return false if the bytes after it are not in memory any more, or do not exist yet
-    synchronized boolean resume(PsyncReplica replica, String replicationId, long offset) {
-        if (ended || !id.equals(replicationId) || offset < first.start || offset > end) {
+    synchronized boolean tryResumeReplica(PsyncReplica replica, String requestedId, long offset) {
+        if (isEnded || !replicationId.equals(requestedId) || offset < firstPiece.startOffset || offset > endOffset) {
             return false;
         }
-        var piece = first;
-        for (var next = piece.next; next != null && offset > piece.end(); next = piece.next) {
+        var piece = firstPiece;
+        for (var next = piece.next; next != null && offset > piece.endOffset(); next = piece.next) {
             piece = next;
         }
         replicas.add(replica);
         isUnused = false;
-        replica.begin(new Cursor(piece, (int) (offset - piece.start)));
+        replica.begin(new Cursor(piece, (int) (offset - piece.startOffset)));
         return true;
     }
 
-    synchronized void leave(PsyncReplica replica) {
+    synchronized void removeReplica(PsyncReplica replica) {
         replicas.remove(replica);
-        joining.removeIf(each -> each.replica == replica);
-        isUnused = replicas.isEmpty() && joining.isEmpty();
+        joiningReplicas.removeIf(each -> each.replica == replica);
+        isUnused = replicas.isEmpty() && joiningReplicas.isEmpty();
         freeSentPieces(0);
     }
 
@@ -208,45 +209,45 @@ final class CommandStream implements Runnable {
 
     /// Returns up to `bytesMax` bytes from a replica's position, and advances that position; null if there are no new
     /// bytes. The caller must release the buffer.
-    synchronized @Nullable ByteBuf take(Cursor cursor, int bytesMax) {
+    synchronized @Nullable ByteBuf takeBytes(Cursor cursor, int bytesMax) {
         var piece = cursor.piece;
         var next = piece.next;
-        if (cursor.at == piece.bytes.writerIndex() && next != null) {
+        if (cursor.indexInPiece == piece.bytes.writerIndex() && next != null) {
             piece = next;
             cursor.piece = piece;
-            cursor.at = 0;
+            cursor.indexInPiece = 0;
         }
-        int length = Math.min(bytesMax, piece.bytes.writerIndex() - cursor.at);
-        if (length == 0 || ended) {
+        int length = Math.min(bytesMax, piece.bytes.writerIndex() - cursor.indexInPiece);
+        if (length == 0 || isEnded) {
             return null;
         }
-        var taken = piece.bytes.retainedSlice(cursor.at, length);
-        cursor.at += length;
+        var taken = piece.bytes.retainedSlice(cursor.indexInPiece, length);
+        cursor.indexInPiece += length;
         return taken;
     }
 
     /// How many bytes a replica's position is behind the end of the stream. The largest record is not counted, so that
     /// a single value larger than `client-output-buffer-limit` does not make a replica count as slow.
-    synchronized long behind(Cursor cursor) {
+    synchronized long lagBytes(Cursor cursor) {
         long behind = unsentBytes(cursor);
-        return cursor.offset() < largeEnd ? Math.max(0, behind - largeBytes) : behind;
+        return cursor.offset() < largestRecordEndOffset ? Math.max(0, behind - largestRecordBytes) : behind;
     }
 
-    synchronized long end() {
-        return end;
+    synchronized long endOffset() {
+        return endOffset;
     }
 
     /// Bytes in memory.
     synchronized long heldBytes() {
-        return end - first.start;
+        return endOffset - firstPiece.startOffset;
     }
 
     /// The journal position that corresponds to an offset in the stream; 0 if it is no longer known.
-    synchronized long positionAt(long offset) {
-        for (long i = positionCount - 1; i >= Math.max(0, positionCount - POSITIONS_MAX); i--) {
-            int index = (int) (i % POSITIONS_MAX);
-            if (offsets[index] <= offset) {
-                return positions[index];
+    synchronized long journalPositionAt(long offset) {
+        for (long i = mappingCount - 1; i >= Math.max(0, mappingCount - OFFSET_MAPPINGS_MAX); i--) {
+            int index = (int) (i % OFFSET_MAPPINGS_MAX);
+            if (mappedStreamOffsets[index] <= offset) {
+                return mappedJournalPositions[index];
             }
         }
         return 0;
@@ -255,29 +256,29 @@ final class CommandStream implements Runnable {
     /// Adds a command that is not in the journal. Returns at once; the stream's thread writes the command soon.
     ///
     /// @param command the encoded command; the stream releases it, and drops it if too many are waiting
-    void add(ByteBuf command) {
-        if (queuedHeap.usedBytes() >= queuedHeap.bytesMax()) {
+    void enqueueCommand(ByteBuf command) {
+        if (queueHeapAccount.usedBytes() >= queueHeapAccount.bytesMax()) {
             command.release();
             return;
         }
-        queuedHeap.charge(QUEUED_COMMAND_BYTES);
+        queueHeapAccount.charge(QUEUED_COMMAND_BYTES);
         queuedCommands.add(command);
-        if (ended) {
+        if (isEnded) {
             dropQueued();
         } else {
-            reader.wake();
+            journalReader.wake();
         }
     }
 
-    /// Like [#add(ByteBuf)].
-    void add(byte[] command) {
-        add(Unpooled.directBuffer(command.length).writeBytes(command));
+    /// Like [#enqueueCommand(ByteBuf)].
+    void enqueueCommand(byte[] command) {
+        enqueueCommand(Unpooled.directBuffer(command.length).writeBytes(command));
     }
 
     private @Nullable ByteBuf pollQueued() {
         var command = queuedCommands.poll();
         if (command != null) {
-            queuedHeap.release(QUEUED_COMMAND_BYTES);
+            queueHeapAccount.release(QUEUED_COMMAND_BYTES);
         }
         return command;
     }
@@ -290,19 +291,19 @@ final class CommandStream implements Runnable {
 
     private synchronized boolean appendQueuedCommands() {
         boolean hasAppended = false;
-        long endMax = end + LARGE_BYTES;
+        long endMax = endOffset + LARGE_RECORD_BYTES;
         for (var command = pollQueued(); command != null; command = pollQueued()) {
             if (!isUnused) {
                 append(command.memoryAddress() + command.readerIndex(), command.readableBytes());
                 hasAppended = true;
             }
             command.release();
-            if (end >= endMax) {
+            if (endOffset >= endMax) {
                 break;
             }
         }
         if (hasAppended) {
-            recordPosition();
+            recordOffsetMapping();
         }
         return hasAppended;
     }
@@ -311,29 +312,29 @@ final class CommandStream implements Runnable {
     void askForAcknowledgements(long upTo) {
         boolean now;
         synchronized (this) {
-            now = upTo <= position;
+            now = upTo <= journalPosition;
             if (!now) {
-                acknowledgementsWantedAt = Math.max(acknowledgementsWantedAt, upTo);
+                ackRequestPosition = Math.max(ackRequestPosition, upTo);
             }
         }
         if (now) {
-            add(GETACK);
+            enqueueCommand(GETACK);
         }
     }
 
     @Override
     public void run() {
         try {
-            while (!isOver()) {
+            while (!isEnded()) {
                 boolean hasAppended = readJournal();
                 hasAppended |= appendQueuedCommands();
                 freeMemory();
                 if (hasAppended) {
                     sendPending();
-                } else if (reader.isLost()) {
+                } else if (journalReader.isLost()) {
                     end("the journal was reset, or the replica is too slow");
                 } else {
-                    reader.awaitAppend(SLEEP_NS, () -> !queuedCommands.isEmpty());
+                    journalReader.awaitAppend(IDLE_WAIT_NS, () -> !queuedCommands.isEmpty());
                 }
             }
         } catch (RuntimeException e) {
@@ -345,79 +346,80 @@ final class CommandStream implements Runnable {
     }
 
     private boolean readJournal() {
-        boolean found = reader.poll(BATCH_BYTES);
-        if (reader.polledBytes() < LARGE_BYTES) {
+        boolean found = journalReader.poll(BATCH_BYTES);
+        if (journalReader.polledBytes() < LARGE_RECORD_BYTES) {
             copyRecords();
             return found;
         }
-        freeSentPieces(reader.polledBytes());
-        throttle.await(reader.polledBytes());
+        freeSentPieces(journalReader.polledBytes());
+        throttle.awaitRoom(journalReader.polledBytes());
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (room.tryReserveNextStep(reader.polledBytes())) {
+            if (room.tryReserveNextStep(journalReader.polledBytes())) {
                 copyRecords();
             } else {
-                end("there is no memory to send a write of %d bytes".formatted(reader.polledBytes()));
+                end("there is no memory to send a write of %d bytes".formatted(journalReader.polledBytes()));
             }
         }
         return found;
     }
 
     private synchronized void copyRecords() {
-        long from = reader.position();
-        long address = reader.polledAddress();
-        for (int at = 0; at < reader.polledBytes() && !ended; at += Frame.size(address + at)) {
+        long from = journalReader.position();
+        long address = journalReader.polledAddress();
+        for (int at = 0; at < journalReader.polledBytes() && !isEnded; at += Frame.size(address + at)) {
             startJoiningReplicas(from + at);
-            text.write(address + at, sink);
-            noteLarge(Frame.payloadLength(address + at));
+            recordText.write(address + at, sink);
+            trackLargestRecord(Frame.payloadLength(address + at));
         }
-        position = reader.endPosition();
-        startJoiningReplicas(position);
-        if (reader.polledBytes() > 0) {
-            recordPosition();
+        journalPosition = journalReader.endPosition();
+        startJoiningReplicas(journalPosition);
+        if (journalReader.polledBytes() > 0) {
+            recordOffsetMapping();
         }
-        if (acknowledgementsWantedAt > 0 && acknowledgementsWantedAt <= position) {
-            acknowledgementsWantedAt = 0;
+        if (ackRequestPosition > 0 && ackRequestPosition <= journalPosition) {
+            ackRequestPosition = 0;
             append(GETACK);
-            recordPosition();
+            recordOffsetMapping();
         }
     }
 
     /// Frees the pieces that are not needed any more. If memory is short, disconnects slow replicas.
     private void freeMemory() {
         freeSentPieces(0);
-        boolean isGraceOver = limits.isGraceOver(clock.nowNs());
-        long lagMax = limits.lagBytesMax();
+        boolean isGraceOver = backlogLimits.isGraceOver(clock.nowNs());
+        long lagMax = backlogLimits.lagBytesMax();
         if (lagMax == Long.MAX_VALUE) {
             return;
         }
-        for (var replica : all()) {
+        for (var replica : replicas()) {
             var cursor = replica.cursor();
-            if (cursor != null && (isGraceOver ? unsentBytes(cursor) : behind(cursor)) > lagMax) {
-                replica.end("it is too far behind for the memory that is left");
+            if (cursor != null && (isGraceOver ? unsentBytes(cursor) : lagBytes(cursor)) > lagMax) {
+                replica.disconnect("it is too far behind for the memory that is left");
             }
         }
     }
 
     private synchronized long unsentBytes(Cursor cursor) {
-        return end - cursor.offset();
+        return endOffset - cursor.offset();
     }
 
-    private void noteLarge(int bytes) {
-        if (bytes >= LARGE_BYTES && (bytes >= largeBytes || first.start >= largeEnd)) {
-            largeBytes = bytes;
-            largeEnd = end;
+    private void trackLargestRecord(int bytes) {
+        if (bytes >= LARGE_RECORD_BYTES
+                && (bytes >= largestRecordBytes || firstPiece.startOffset >= largestRecordEndOffset)) {
+            largestRecordBytes = bytes;
+            largestRecordEndOffset = endOffset;
         }
     }
 
     /// Starts to send the stream to the replicas that were waiting for this position. The next record repeats SELECT,
     /// because these replicas do not know which database is selected.
     private void startJoiningReplicas(long at) {
-        for (var each : List.copyOf(joining)) {
+        for (var each : List.copyOf(joiningReplicas)) {
             if (each.position <= at) {
-                joining.remove(each);
+                joiningReplicas.remove(each);
                 replicas.add(each.replica);
-                text.begin();
-                each.replica.begin(new Cursor(last, last.bytes.writerIndex()));
+                recordText.begin();
+                each.replica.begin(new Cursor(lastPiece, lastPiece.bytes.writerIndex()));
             }
         }
     }
@@ -428,7 +430,7 @@ final class CommandStream implements Runnable {
             int length = Math.min(bytes.length - done, piece.bytes.writableBytes());
             piece.bytes.writeBytes(bytes, done, length);
             done += length;
-            end += length;
+            endOffset += length;
         }
     }
 
@@ -440,37 +442,40 @@ final class CommandStream implements Runnable {
             Memory.copy(address + done, piece.bytes.memoryAddress() + to, length);
             piece.bytes.writerIndex(to + length);
             done += length;
-            end += length;
+            endOffset += length;
         }
     }
 
     private Piece writablePiece() {
-        var piece = last;
+        var piece = lastPiece;
         if (!piece.bytes.isWritable()) {
-            piece = new Piece(end);
-            last.next = piece;
-            last = piece;
+            piece = new Piece(endOffset);
+            lastPiece.next = piece;
+            lastPiece = piece;
         }
         return piece;
     }
 
     /// Records which journal position corresponds to the current end of the stream.
-    private void recordPosition() {
-        int index = (int) (positionCount % POSITIONS_MAX);
-        offsets[index] = end;
-        positions[index] = position;
-        positionCount++;
+    private void recordOffsetMapping() {
+        int index = (int) (mappingCount % OFFSET_MAPPINGS_MAX);
+        mappedStreamOffsets[index] = endOffset;
+        mappedJournalPositions[index] = journalPosition;
+        mappingCount++;
     }
 
     /// @param neededBytes memory that is about to be filled
     private synchronized void freeSentPieces(long neededBytes) {
-        if (ended || first.next == null) {
+        if (isEnded || firstPiece.next == null) {
             return;
         }
-        long backlogFrom = end - Math.min(backlogBytes.getAsLong(), limits.backlogBytesMax(heldBytes() - neededBytes));
-        for (var next = first.next; next != null && first.end() <= backlogFrom && !isNeeded(first); next = first.next) {
-            first.bytes.release();
-            first = next;
+        long backlogFrom = endOffset
+                - Math.min(backlogBytes.getAsLong(), backlogLimits.backlogBytesMax(heldBytes() - neededBytes));
+        for (var next = firstPiece.next;
+                next != null && firstPiece.endOffset() <= backlogFrom && !isNeeded(firstPiece);
+                next = firstPiece.next) {
+            firstPiece.bytes.release();
+            firstPiece = next;
         }
     }
 
@@ -485,12 +490,12 @@ final class CommandStream implements Runnable {
     }
 
     private void sendPending() {
-        for (var replica : all()) {
+        for (var replica : replicas()) {
             replica.sendPending();
         }
     }
 
-    synchronized List<PsyncReplica> all() {
+    synchronized List<PsyncReplica> replicas() {
         return List.copyOf(replicas);
     }
 
@@ -498,26 +503,26 @@ final class CommandStream implements Runnable {
     void end(String reason) {
         List<PsyncReplica> left;
         synchronized (this) {
-            if (ended) {
+            if (isEnded) {
                 return;
             }
-            ended = true;
+            isEnded = true;
             left = new ArrayList<>(replicas);
-            joining.forEach(each -> left.add(each.replica));
+            joiningReplicas.forEach(each -> left.add(each.replica));
         }
-        left.forEach(replica -> replica.end(reason));
-        reader.wake();
+        left.forEach(replica -> replica.disconnect(reason));
+        journalReader.wake();
     }
 
     private synchronized void close() {
-        reader.close();
+        journalReader.close();
         dropQueued();
-        for (@Nullable Piece piece = first; piece != null; piece = piece.next) {
+        for (@Nullable Piece piece = firstPiece; piece != null; piece = piece.next) {
             piece.bytes.release();
         }
         replicas.clear();
-        joining.clear();
-        Arrays.fill(offsets, 0);
+        joiningReplicas.clear();
+        Arrays.fill(mappedStreamOffsets, 0);
     }
 
     /// Returns when the stream does not read the journal any more.

@@ -55,7 +55,7 @@ import org.jspecify.annotations.Nullable;
 /// its caller holds while it waits in [#stop()].
 final class PsyncLink implements MasterLink {
     private static final Logger LOG = Logger.getLogger(PsyncLink.class.getName());
-    private static final int PART_BYTES = 64 << 10;
+    private static final int READ_BUFFER_BYTES = 64 << 10;
     private static final int CONNECT_MS_MAX = 5_000;
     private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(64 << 10, 0);
     private static final long RETRY_MS_MIN = 100;
@@ -63,27 +63,27 @@ final class PsyncLink implements MasterLink {
 
     /// The longest pause after a failed full resynchronization, because each attempt makes the master save all its
     /// data.
-    private static final long FULL_RETRY_MS_MAX = 60_000;
+    private static final long FULL_SYNC_RETRY_MS_MAX = 60_000;
 
-    private static final long ACKNOWLEDGE_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long ACK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// The version that this node announces. Valkey sends hash fields with an expiry time only to replicas that are new
     /// enough.
     private static final String VALKEY_VERSION = "9.0.0";
 
-    private final RedisMasters masters;
+    private final RedisMasters redisMasters;
     private final LocalData data;
-    private final DataLossPolicy dataLoss;
+    private final DataLossPolicy dataLossPolicy;
     private final Thread thread;
 
     private volatile Master master;
-    private volatile FeedReceiver.Link link = FeedReceiver.Link.CONNECT;
-    private volatile boolean stopped;
-    private volatile boolean caughtUp;
+    private volatile FeedReceiver.Link linkState = FeedReceiver.Link.CONNECT;
+    private volatile boolean isStopped;
+    private volatile boolean isCaughtUp;
     private volatile boolean hasMasterData;
 
     /// Whether REPLICAOF has named this master and no connection to it has succeeded since.
-    private volatile boolean isNamedAnew;
+    private volatile boolean isNewlyConfigured;
 
     private volatile long epoch;
     private volatile long heardAtNs;
@@ -99,35 +99,40 @@ final class PsyncLink implements MasterLink {
     private volatile Socket socket = new Socket();
 
     // Used only by the link's thread.
-    private final MasterStreamApplier client;
+    private final MasterStreamApplier applier;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
     private final MemoryThrottle throttle;
     private long retryMs = RETRY_MS_MIN;
 
     /// The pause before the next attempt if the last full resynchronization failed; otherwise 0.
-    private long fullRetryMs;
+    private long fullSyncRetryMs;
 
     // Used only by the thread that acknowledges.
-    private long markedOffset;
-    private long markedEnd;
+    private long offsetAwaitingSync;
+    private long journalEndAwaitingSync;
     private long durableOffset;
 
-    /// @param caughtUp whether the data here is complete, though possibly old
+    /// @param isCaughtUp whether the data here is complete, though possibly old
     /// @param position the position up to which this node has the data of a Redis server
-    PsyncLink(RedisMasters masters, Master master, boolean caughtUp, RedisPosition position, DataLossPolicy dataLoss) {
-        this.dataLoss = dataLoss;
-        this.masters = masters;
-        this.data = masters.data();
+    PsyncLink(
+            RedisMasters redisMasters,
+            Master master,
+            boolean isCaughtUp,
+            RedisPosition position,
+            DataLossPolicy dataLossPolicy) {
+        this.dataLossPolicy = dataLossPolicy;
+        this.redisMasters = redisMasters;
+        this.data = redisMasters.data();
         this.master = master;
-        this.isNamedAnew = master.mayReplace();
-        this.caughtUp = caughtUp;
+        this.isNewlyConfigured = master.mayReplaceData();
+        this.isCaughtUp = isCaughtUp;
         this.position = position;
         this.replicationId = position.replicationId();
         this.hasMasterData = position.isKnown();
         this.epoch = data.journal().epochs().epoch();
-        this.client = masters.client();
-        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
-        this.heardAtNs = data.time().nowNs();
+        this.applier = redisMasters.applier();
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
+        this.heardAtNs = data.monotonicClock().nowNs();
         this.downSinceNs = heardAtNs;
         this.thread = Thread.ofPlatform().daemon().name("master-link").unstarted(this::run);
     }
@@ -139,7 +144,7 @@ final class PsyncLink implements MasterLink {
 
     @Override
     public void stop() {
-        stopped = true;
+        isStopped = true;
         closeConnection();
         LockSupport.unpark(thread);
         boolean isInterrupted = false;
@@ -153,7 +158,7 @@ final class PsyncLink implements MasterLink {
         if (isInterrupted) {
             Thread.currentThread().interrupt();
         }
-        masters.stopped(position);
+        redisMasters.onLinkStopped(position);
     }
 
     private void closeConnection() {
@@ -166,12 +171,12 @@ final class PsyncLink implements MasterLink {
 
     private void run() {
         try {
-            while (!stopped) {
-                link = FeedReceiver.Link.CONNECTING;
+            while (!isStopped) {
+                linkState = FeedReceiver.Link.CONNECTING;
                 try {
-                    follow();
+                    connectAndReplicate();
                 } catch (SocketTimeoutException e) {
-                    warnOnce("no data from it for " + masters.config().timeoutSeconds() + " s");
+                    warnOnce("no data from it for " + redisMasters.config().timeoutSeconds() + " s");
                 } catch (IOException e) {
                     warnOnce(ErrorText.of(e));
                 } catch (RuntimeException e) {
@@ -180,13 +185,13 @@ final class PsyncLink implements MasterLink {
                     }
                     position = RedisPosition.NONE; // the same bytes would fail again
                     if (data.recovery().missingWrites().any()) {
-                        caughtUp = false;
+                        isCaughtUp = false;
                     }
                     warnOnce(ErrorText.of(e));
                 } finally {
-                    disconnected();
+                    onDisconnected();
                 }
-                pause();
+                waitBeforeRetry();
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -195,39 +200,40 @@ final class PsyncLink implements MasterLink {
         }
     }
 
-    private void disconnected() {
+    private void onDisconnected() {
         closeConnection();
         buffer.clear();
-        client.begin(0); // frees an open transaction
-        if (link == FeedReceiver.Link.CONNECTED) {
-            downSinceNs = data.time().nowNs();
+        applier.begin(0); // frees an open transaction
+        if (linkState == FeedReceiver.Link.CONNECTED) {
+            downSinceNs = data.monotonicClock().nowNs();
         }
-        link = FeedReceiver.Link.CONNECT;
+        linkState = FeedReceiver.Link.CONNECT;
     }
 
-    private void pause() {
-        long untilNs = data.time().nowNs() + TimeUnit.MILLISECONDS.toNanos(Math.max(retryMs, fullRetryMs));
-        while (!stopped && data.time().nowNs() - untilNs < 0) {
-            data.time().parkNs(this, untilNs - data.time().nowNs());
+    private void waitBeforeRetry() {
+        long untilNs =
+                data.monotonicClock().nowNs() + TimeUnit.MILLISECONDS.toNanos(Math.max(retryMs, fullSyncRetryMs));
+        while (!isStopped && data.monotonicClock().nowNs() - untilNs < 0) {
+            data.monotonicClock().parkNs(this, untilNs - data.monotonicClock().nowNs());
         }
     }
 
     /// Logs why the link is down, but only once, however often the connection is retried.
     private void warnOnce(String reason) {
-        if (!stopped && !lastWarning.equals(reason)) {
+        if (!isStopped && !lastWarning.equals(reason)) {
             lastWarning = reason;
             LOG.log(Level.WARNING, "Not replicating from {0}, trying again: {1}", new Object[] {master, reason});
         }
     }
 
     /// Connects and replicates until the connection fails, so it always ends with an exception.
-    private void follow() throws IOException, InterruptedException {
-        var config = masters.config();
+    private void connectAndReplicate() throws IOException, InterruptedException {
+        var config = redisMasters.config();
         int timeoutMs = (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.timeoutSeconds()));
         retryMs = Math.min(RETRY_MS_MAX, retryMs * 2);
         var plainSocket = new OutgoingSocket();
         socket = plainSocket;
-        if (stopped) {
+        if (isStopped) {
             return;
         }
         var address = new HostAndPort(master.host(), master.port());
@@ -237,20 +243,20 @@ final class PsyncLink implements MasterLink {
                 HostLookups.KNOWN_HOSTS,
                 address,
                 connectMs,
-                masters.tls()::encryptIfConfigured,
+                redisMasters.tls()::encryptIfConfigured,
                 BUFFERS)) {
             login(connection, config);
-            var kind = ask(connection, "REPLCONF", SyncCommands.HAS_KEYS, "1");
-            if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS)) {
-                masters.switchToGrpc(this, kind.startsWith("+"));
+            var kind = sendAndReadLine(connection, "REPLCONF", SyncCommands.HAS_KEYS_OPTION, "1");
+            if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS_ERROR)) {
+                redisMasters.switchToGrpc(this, kind.startsWith("+"));
                 throw new IOException("it is a Redpoll node now, switching to gRPC");
             }
             handshake(connection, config);
             connection.setTimeoutMs(timeoutMs);
             synchronize(connection);
-            var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> acknowledge(connection));
+            var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> sendPeriodicAcks(connection));
             try {
-                receive(connection);
+                receiveCommands(connection);
             } finally {
                 acknowledging.interrupt(); // it would keep the connection's buffers for another second
             }
@@ -261,7 +267,8 @@ final class PsyncLink implements MasterLink {
         if (config.masterPassword().isEmpty()) {
             return;
         }
-        var reply = ask(connection, CommandEncoder.authCommand(config.masterUser(), config.masterPassword()));
+        var reply =
+                sendAndReadLine(connection, CommandEncoder.authCommand(config.masterUser(), config.masterPassword()));
         if (reply.startsWith("-")) {
             // Operators search the log for these words.
             throw new IOException("Unable to AUTH to MASTER: " + reply.substring(1));
@@ -269,26 +276,26 @@ final class PsyncLink implements MasterLink {
     }
 
     /// Sends a command and returns the reply, which is one line.
-    private static String ask(RespClient connection, String... words) throws IOException {
+    private static String sendAndReadLine(RespClient connection, String... words) throws IOException {
         connection.send(words);
         return SnapshotTransfer.readNonEmptyLine(connection.in());
     }
 
     private void handshake(RespClient connection, ReplicationConfig config) throws IOException {
-        ask(connection, "REPLCONF", "listening-port", Integer.toString(masters.port()));
+        sendAndReadLine(connection, "REPLCONF", "listening-port", Integer.toString(redisMasters.port()));
         if (!config.announceHost().isEmpty()) {
-            ask(connection, "REPLCONF", "ip-address", config.announceHost());
+            sendAndReadLine(connection, "REPLCONF", "ip-address", config.announceHost());
         }
-        ask(connection, "REPLCONF", "capa", "eof", "capa", "psync2");
-        ask(connection, "REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
+        sendAndReadLine(connection, "REPLCONF", "capa", "eof", "capa", "psync2");
+        sendAndReadLine(connection, "REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
     }
 
     /// Asks for the commands that are missing here. If the master does not have them any more, asks for all data.
     private void synchronize(RespClient connection) throws IOException, InterruptedException {
         var known = position;
         var reply = known.isKnown()
-                ? ask(connection, "PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
-                : ask(connection, "PSYNC", "?", "-1");
+                ? sendAndReadLine(connection, "PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
+                : sendAndReadLine(connection, "PSYNC", "?", "-1");
         var words = reply.split(" ", -1);
         if (words[0].equals("+CONTINUE") && known.isKnown()) {
             position = words.length > 1 ? known.withReplicationId(words[1]) : known;
@@ -296,36 +303,36 @@ final class PsyncLink implements MasterLink {
                     Level.INFO,
                     "MASTER <-> REPLICA sync: {0} accepted a partial resynchronization from offset {1}",
                     new Object[] {master, Long.toString(known.offset())});
-            linked();
+            onSynchronized();
         } else if (words[0].equals("+FULLRESYNC") && words.length >= 3 && words[2].matches("[0-9]{1,18}")) {
-            link = FeedReceiver.Link.SYNC;
+            linkState = FeedReceiver.Link.SYNC;
             syncBytes = 0;
             LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0} with PSYNC", master);
-            replaceAll(connection, new RedisPosition(words[1], Long.parseLong(words[2]), 0));
-            linked();
+            runFullSync(connection, new RedisPosition(words[1], Long.parseLong(words[2]), 0));
+            onSynchronized();
         } else {
             throw new IOException(reply.startsWith("-") ? "PSYNC was refused: " + reply.substring(1) : reply);
         }
     }
 
-    private void linked() {
-        client.begin(position.database());
+    private void onSynchronized() {
+        applier.begin(position.database());
         replicationId = position.replicationId();
-        link = FeedReceiver.Link.CONNECTED;
+        linkState = FeedReceiver.Link.CONNECTED;
         hasMasterData = true;
-        isNamedAnew = false;
-        caughtUp = true;
+        isNewlyConfigured = false;
+        isCaughtUp = true;
         lastWarning = "";
         retryMs = RETRY_MS_MIN;
-        fullRetryMs = 0;
-        dataLoss.reset();
-        data.state().lift(ServingState.STALE);
+        fullSyncRetryMs = 0;
+        dataLossPolicy.reset();
+        data.state().liftRestrictions(ServingState.STALE);
     }
 
     /// Receives an RDB file, loads it next to the current data, and then replaces the current data. If there is no
     /// memory for both, deletes the current data and loads the file again.
-    private void replaceAll(RespClient connection, RedisPosition next) throws IOException, InterruptedException {
-        fullRetryMs = Math.clamp(fullRetryMs * 2, RETRY_MS_MAX, FULL_RETRY_MS_MAX);
+    private void runFullSync(RespClient connection, RedisPosition next) throws IOException, InterruptedException {
+        fullSyncRetryMs = Math.clamp(fullSyncRetryMs * 2, RETRY_MS_MAX, FULL_SYNC_RETRY_MS_MAX);
         var path = data.recovery().receivedRdb();
         var database = new AtomicInteger();
         try {
@@ -333,7 +340,7 @@ final class PsyncLink implements MasterLink {
             var heartbeats = Thread.ofVirtual().name("master-ack").start(() -> sendHeartbeats(connection));
             var newKeyspace = data.recovery().newKeyspace();
             try {
-                if (!replaceAll(path, newKeyspace, next, database::set)) {
+                if (!loadAndReplaceData(path, newKeyspace, next, database::set)) {
                     throw new IOException("replication was ended");
                 }
             } finally {
@@ -341,22 +348,22 @@ final class PsyncLink implements MasterLink {
                 heartbeats.interrupt();
             }
         } finally {
-            masters.disk().delete(path);
+            redisMasters.disk().delete(path);
         }
-        position = next.after(0, database.get());
+        position = next.advancedBy(0, database.get());
         LOG.log(Level.INFO, "MASTER <-> REPLICA sync: {0} keys as of offset {1} of {2}", new Object[] {
-            Long.toString(data.keys()), Long.toString(next.offset()), master
+            Long.toString(data.keyCount()), Long.toString(next.offset()), master
         });
     }
 
     /// @return false if it was cancelled, so that nothing was changed
-    private boolean replaceAll(Path path, Keyspace newKeyspace, RedisPosition next, IntConsumer database)
+    private boolean loadAndReplaceData(Path path, Keyspace newKeyspace, RedisPosition next, IntConsumer database)
             throws IOException, InterruptedException {
         boolean[] isFull = {false};
         BooleanSupplier isCancelled = () -> {
             // An empty file must reach the check for a master that has lost its data.
             isFull[0] = !data.recovery().reloader().hasRoomFor(0) && hasKeys(newKeyspace);
-            return stopped || isFull[0];
+            return isStopped || isFull[0];
         };
         List<byte[]> libraries;
         newKeyspace.loadLimit().beginReplication();
@@ -368,24 +375,25 @@ final class PsyncLink implements MasterLink {
             }
             newKeyspace.deleteAll();
             newKeyspace.loadLimit().beginReplication();
-            return new DataReplacement(data, newKeyspace, newEpoch())
+            return new DataReplacement(data, newKeyspace, prepareNewEpoch())
                     .runAfterDeletion(
                             () -> data.recovery().loader().loadReceived(path, newKeyspace, () -> false, database),
-                            () -> stopped);
+                            () -> isStopped);
         }
-        requireData(newKeyspace, libraries, next);
-        return new DataReplacement(data, newKeyspace, newEpoch()).run(libraries, () -> stopped);
+        rejectEmptyMaster(newKeyspace, libraries, next);
+        return new DataReplacement(data, newKeyspace, prepareNewEpoch()).run(libraries, () -> isStopped);
     }
 
     private void receiveFile(RespClient connection, Path path) throws IOException {
-        masters.disk().delete(path);
-        try (var file = masters.disk().append(path);
-                var out = new BufferedOutputStream(counting(Channels.newOutputStream(file)), PART_BYTES)) {
+        redisMasters.disk().delete(path);
+        try (var file = redisMasters.disk().append(path);
+                var out = new BufferedOutputStream(
+                        countingSyncBytes(Channels.newOutputStream(file)), READ_BUFFER_BYTES)) {
             SnapshotTransfer.copy(connection.in(), out);
         }
     }
 
-    private OutputStream counting(OutputStream out) {
+    private OutputStream countingSyncBytes(OutputStream out) {
         return new FilterOutputStream(out) {
             private long received;
 
@@ -394,24 +402,24 @@ final class PsyncLink implements MasterLink {
                 out.write(bytes, from, length);
                 received += length;
                 syncBytes = received;
-                heardAtNs = data.time().nowNs();
+                heardAtNs = data.monotonicClock().nowNs();
             }
         };
     }
 
     /// Protects this node's data from an empty master, which may have lost its data in a restart. The check does not
     /// apply if an operator has just named the master.
-    private void requireData(Keyspace newKeyspace, List<byte[]> libraries, RedisPosition next)
+    private void rejectEmptyMaster(Keyspace newKeyspace, List<byte[]> libraries, RedisPosition next)
             throws IOException, InterruptedException {
         boolean isEmpty = libraries.isEmpty() && !hasKeys(newKeyspace);
         if (isEmpty
-                && !mayReplace()
-                && data.keys() > 0
+                && !mayReplaceLocalData()
+                && data.keyCount() > 0
                 && !next.replicationId().equals(replicationId)
-                && !dataLoss.allowsReplacement(master, "it is empty", () -> stopped)) {
+                && !dataLossPolicy.tryAllowReplacement(master, "it is empty", () -> isStopped)) {
             throw new IOException(
                     "it has no data, perhaps because it lost it in a restart. The %d keys here are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"
-                            .formatted(data.keys(), master.host(), master.port()));
+                            .formatted(data.keyCount(), master.host(), master.port()));
         }
     }
 
@@ -427,9 +435,9 @@ final class PsyncLink implements MasterLink {
     /// Promises the epoch that begins with the new data.
     ///
     /// @return a task that begins this epoch in the journal
-    private Runnable newEpoch() throws IOException {
-        long newEpoch = masters.nextEpoch();
-        var coordinator = masters.promise(newEpoch);
+    private Runnable prepareNewEpoch() throws IOException {
+        long newEpoch = redisMasters.nextEpoch();
+        var coordinator = redisMasters.promiseEpoch(newEpoch);
         return () -> {
             var journal = data.journal();
             journal.resetTo(journal.end(), EpochTable.EMPTY);
@@ -438,22 +446,22 @@ final class PsyncLink implements MasterLink {
         };
     }
 
-    private void receive(RespClient connection) throws IOException, InterruptedException {
-        var part = new byte[PART_BYTES];
-        while (!stopped) {
+    private void receiveCommands(RespClient connection) throws IOException, InterruptedException {
+        var part = new byte[READ_BUFFER_BYTES];
+        while (!isStopped) {
             int read = connection.in().read(part);
             if (read < 0) {
                 throw new EOFException("the master closed the connection");
             }
-            heardAtNs = data.time().nowNs();
-            throttle.await(read);
+            heardAtNs = data.monotonicClock().nowNs();
+            throttle.awaitRoom(read);
             buffer.add(part, read);
-            long openBefore = client.openTransactionBytes();
+            long openBefore = applier.openTransactionBytes();
             long done = applyBuffer();
-            buffer.drop((int) done);
+            buffer.discardFirst((int) done);
             data.keyspace().afterReplicatedWrite();
-            position = position.after(openBefore + done - client.openTransactionBytes(), client.database());
-            if (client.takeAckRequest()) {
+            position = position.advancedBy(openBefore + done - applier.openTransactionBytes(), applier.database());
+            if (applier.takeAckRequest()) {
                 sendAcknowledgement(connection);
             }
         }
@@ -462,11 +470,11 @@ final class PsyncLink implements MasterLink {
     /// Runs the complete commands, and returns their size.
     private long applyBuffer() throws InterruptedException {
         LoadLimit.requireReplicaRoom(
-                2 * client.openTransactionBytes()); // EXEC copies them to its record and to the journal
+                2 * applier.openTransactionBytes()); // EXEC copies them to its record and to the journal
         var limit = data.keyspace().loadLimit();
         limit.beginReplication();
         try {
-            long done = client.run(buffer.address(), buffer.size(), () -> stopped);
+            long done = applier.run(buffer.address(), buffer.size(), () -> isStopped);
             if (limit.isExceeded()) {
                 data.recovery().missingWrites().applyFailed();
                 throw new ReplicaFullException();
@@ -482,18 +490,18 @@ final class PsyncLink implements MasterLink {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 connection.sendRaw(new byte[] {'\n'}); // an empty line is not a command
-                data.time().parkNs(this, ACKNOWLEDGE_NS);
+                data.monotonicClock().parkNs(this, ACK_INTERVAL_NS);
             }
         } catch (IOException e) {
             // The receiving thread gets the same error.
         }
     }
 
-    private void acknowledge(RespClient connection) {
+    private void sendPeriodicAcks(RespClient connection) {
         try {
             while (!Thread.currentThread().isInterrupted()) {
                 sendAcknowledgement(connection);
-                data.time().parkNs(this, ACKNOWLEDGE_NS);
+                data.monotonicClock().parkNs(this, ACK_INTERVAL_NS);
             }
         } catch (IOException e) {
             // The receiving thread gets the same error.
@@ -518,21 +526,21 @@ final class PsyncLink implements MasterLink {
         if (!journal.file().hasFile()) {
             return 0;
         }
-        if (markedEnd > 0 && journal.file().durable() >= markedEnd) {
-            durableOffset = markedOffset;
-            markedEnd = 0;
+        if (journalEndAwaitingSync > 0 && journal.file().durable() >= journalEndAwaitingSync) {
+            durableOffset = offsetAwaitingSync;
+            journalEndAwaitingSync = 0;
         }
-        if (markedEnd == 0) {
-            markedOffset = position.offset(); // read first, so that all of its writes are already in the journal
-            markedEnd = journal.end();
+        if (journalEndAwaitingSync == 0) {
+            offsetAwaitingSync = position.offset(); // read first, so that all of its writes are already in the journal
+            journalEndAwaitingSync = journal.end();
         }
         return durableOffset;
     }
 
     /// This node is the source of its own journal, and begins a new epoch with each full resynchronization.
     @Override
-    public @Nullable ReplicationChain upstream() {
-        return link == FeedReceiver.Link.CONNECTED ? new ReplicationChain(epoch, List.of()) : null;
+    public @Nullable ReplicationChain upstreamChain() {
+        return linkState == FeedReceiver.Link.CONNECTED ? new ReplicationChain(epoch, List.of()) : null;
     }
 
     @Override
@@ -541,19 +549,20 @@ final class PsyncLink implements MasterLink {
     }
 
     @Override
-    public FeedReceiver.Link link() {
-        return link;
+    public FeedReceiver.Link linkState() {
+        return linkState;
     }
 
     /// As in Redis, nothing changes if the new master is the one to which this node is already connected.
     @Override
-    public boolean suits(Master target) {
-        return master.isAt(target) && (link == FeedReceiver.Link.CONNECTED || !target.mayReplace() || mayReplace());
+    public boolean isReusableFor(Master target) {
+        return master.hasSameAddress(target)
+                && (linkState == FeedReceiver.Link.CONNECTED || !target.mayReplaceData() || mayReplaceLocalData());
     }
 
     @Override
     public boolean isCaughtUp() {
-        return caughtUp;
+        return isCaughtUp;
     }
 
     @Override
@@ -562,21 +571,21 @@ final class PsyncLink implements MasterLink {
     }
 
     @Override
-    public boolean mayReplace() {
-        return isNamedAnew;
+    public boolean mayReplaceLocalData() {
+        return isNewlyConfigured;
     }
 
     @Override
-    public boolean hasReplaced() {
-        return master.mayReplace()
-                && link == FeedReceiver.Link.CONNECTED
+    public boolean isReplacedDataDurable() {
+        return master.mayReplaceData()
+                && linkState == FeedReceiver.Link.CONNECTED
                 && (data.recovery().file().writer() == null
                         || data.journal().file().durable() > 0);
     }
 
     @Override
-    public void replaced() {
-        master = master.withoutReplacing();
+    public void onDataReplaced() {
+        master = master.withoutDataReplacement();
     }
 
     @Override
@@ -595,12 +604,12 @@ final class PsyncLink implements MasterLink {
     }
 
     @Override
-    public long syncBytes() {
+    public long syncReceivedBytes() {
         return syncBytes;
     }
 
     @Override
-    public long offset(Journal journal) {
+    public long replicationOffset(Journal journal) {
         return position.offset();
     }
 }

@@ -23,32 +23,32 @@ import org.jspecify.annotations.Nullable;
 ///
 /// For a full resynchronization, a separate thread first writes the data into a file, because the length must be sent
 /// before the data, and then sends the file. After that, new data is sent from the stream's thread, or from the
-/// client's event loop when the socket has room again. At most [#WINDOW_BYTES] are in the socket's queue; the rest
-/// waits in the file and in the stream.
+/// client's event loop when the socket has room again. At most [#SEND_QUEUE_BYTES_MAX] are in the socket's queue; the
+/// rest waits in the file and in the stream.
 ///
 /// This object's monitor keeps the data in order. A thread that holds it may take the stream's monitor, but not the
 /// other way round.
 final class PsyncReplica implements Replica {
     private static final Logger LOG = Logger.getLogger(PsyncReplica.class.getName());
-    private static final int WINDOW_BYTES = 1 << 20;
+    private static final int SEND_QUEUE_BYTES_MAX = 1 << 20;
 
     /// Each buffer in the socket's queue takes heap, however short it is.
-    private static final int WINDOW_BUFFERS = 48;
+    private static final int SEND_QUEUE_BUFFERS_MAX = 48;
 
     private static final int CHUNK_BYTES = 128 << 10;
     private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final PsyncReplicas owner;
+    private final PsyncReplicas psyncReplicas;
     private final Session session;
     private final ReplicaIntroduction introduction;
     private final boolean speaksPsync;
-    private final Thread thread;
+    private final Thread fullSyncThread;
 
     private volatile Stage stage = Stage.WAIT_BGSAVE;
     private volatile CommandStream.@Nullable Cursor cursor;
-    private volatile long acknowledged = -1;
-    private volatile long received;
-    private volatile long durable;
+    private volatile long acknowledgedOffset = -1;
+    private volatile long receivedPosition;
+    private volatile long durablePosition;
     private volatile long heardAtNs;
     private volatile @Nullable String endReason;
 
@@ -58,23 +58,23 @@ final class PsyncReplica implements Replica {
     @GuardedBy("this")
     private int unsentBuffers;
 
-    /// The place that FULLRESYNC has announced; null before that. Used only by [#thread].
-    private CommandStream.@Nullable Cursor announced;
+    /// The place that FULLRESYNC has announced; null before that. Used only by [#fullSyncThread].
+    private CommandStream.@Nullable Cursor announcedCursor;
 
     // Used only by the periodic task.
     private long slowSinceNs;
 
     /// @param speaksPsync whether it asked by PSYNC, so that it can resume later and acknowledges offsets
-    PsyncReplica(PsyncReplicas owner, Session session, boolean speaksPsync) {
-        this.owner = owner;
-        this.heardAtNs = owner.time().nowNs();
+    PsyncReplica(PsyncReplicas psyncReplicas, Session session, boolean speaksPsync) {
+        this.psyncReplicas = psyncReplicas;
+        this.heardAtNs = psyncReplicas.clock().nowNs();
         this.session = session;
         this.introduction = session.replicaIntroduction();
         this.speaksPsync = speaksPsync;
-        this.thread = Thread.ofPlatform()
+        this.fullSyncThread = Thread.ofPlatform()
                 .name("sync " + host() + ":" + port())
                 .daemon()
-                .unstarted(this::sync);
+                .unstarted(this::runFullSync);
     }
 
     Session session() {
@@ -108,14 +108,14 @@ final class PsyncReplica implements Replica {
     }
 
     @Override
-    public long received() {
-        return received;
+    public long receivedPosition() {
+        return receivedPosition;
     }
 
     /// Redis replicas report their on-disk offset since version 7.2.
     @Override
-    public long durable() {
-        return durable;
+    public long durablePosition() {
+        return durablePosition;
     }
 
     @Override
@@ -128,11 +128,11 @@ final class PsyncReplica implements Replica {
     }
 
     /// Begins to send all data.
-    void start() {
-        if (owner.fullSyncPermits().tryAcquire()) {
-            thread.start();
+    void startFullSync() {
+        if (psyncReplicas.fullSyncPermits().tryAcquire()) {
+            fullSyncThread.start();
         } else {
-            end("too many full resynchronizations at the same time");
+            disconnect("too many full resynchronizations at the same time");
         }
     }
 
@@ -146,7 +146,7 @@ final class PsyncReplica implements Replica {
         sendPending();
     }
 
-    private void sync() {
+    private void runFullSync() {
         try {
             if (sendSnapshot() && introduction.wantsOnlySnapshot()) {
                 awaitEmptyQueue(); // the end of the session discards it
@@ -154,30 +154,32 @@ final class PsyncReplica implements Replica {
             }
         } catch (IOException e) {
             LOG.log(Level.WARNING, "The temporary file for " + name() + " cannot be written or read", e);
-            end("the disk failed");
+            disconnect("the disk failed");
         } catch (InterruptedException e) {
-            end("the node stops");
+            disconnect("the node stops");
         } catch (RuntimeException e) {
             LOG.log(Level.SEVERE, "The full resynchronization of " + name() + " failed", e);
-            end("an internal error of the master");
+            disconnect("an internal error of the master");
         } finally {
-            owner.fullSyncPermits().release();
+            psyncReplicas.fullSyncPermits().release();
         }
     }
 
     /// Sends a snapshot; returns false if that did not succeed.
     private boolean sendSnapshot() throws IOException, InterruptedException {
-        long beganNs = owner.time().nowNs();
-        owner.replicas().countFullSync();
-        var version = owner.saver().version();
+        long beganNs = psyncReplicas.clock().nowNs();
+        psyncReplicas.connectedReplicas().countFullSync();
+        var version = psyncReplicas.saver().version();
         if (version == RdbVersion.AUTO && introduction.isValkey9()) {
             version = RdbVersion.VALKEY_9;
         }
         var contents = new Saver.Contents(!introduction.excludesKeys(), !introduction.excludesFunctions(), version);
         boolean needsStream = speaksPsync || !introduction.wantsOnlySnapshot();
-        var written = owner.saver().write(contents, needsStream ? this::join : () -> {}, this::onSnapshotProgress);
+        var written = psyncReplicas
+                .saver()
+                .write(contents, needsStream ? this::joinStream : () -> {}, this::onSnapshotProgress);
         if (written == null) {
-            end("the data could not be written: the log says why");
+            disconnect("the data could not be written: the log says why");
             return false;
         }
         try (var file = written) {
@@ -185,21 +187,22 @@ final class PsyncReplica implements Replica {
                 return false;
             }
             synchronized (this) {
-                heardAtNs = owner.time().nowNs();
+                heardAtNs = psyncReplicas.clock().nowNs();
                 stage = Stage.SEND_BULK;
                 push("$" + file.size() + "\r\n");
             }
-            if (!send(file)) {
+            if (!sendFile(file)) {
                 return false;
             }
             LOG.log(Level.INFO, "Full resynchronization of {0}: {1} bytes in {2} ms", new Object[] {
                 name(),
                 Long.toString(file.size()),
-                Long.toString(TimeUnit.NANOSECONDS.toMillis(owner.time().nowNs() - beganNs))
+                Long.toString(
+                        TimeUnit.NANOSECONDS.toMillis(psyncReplicas.clock().nowNs() - beganNs))
             });
         }
         if (!introduction.wantsOnlySnapshot()) {
-            heardAtNs = owner.time().nowNs();
+            heardAtNs = psyncReplicas.clock().nowNs();
             stage = Stage.ONLINE;
             sendPending();
         }
@@ -207,16 +210,16 @@ final class PsyncReplica implements Replica {
     }
 
     /// Called at the moment of the snapshot, under all slot locks.
-    private void join() {
+    private void joinStream() {
         cursor = null;
-        owner.join(this);
+        psyncReplicas.joinStream(this);
         leaveIfEnded();
     }
 
     /// A replica that has ended before it joined the stream would keep all of the stream in memory.
     private void leaveIfEnded() {
         if (endReason != null) {
-            owner.left(this);
+            psyncReplicas.removeReplica(this);
         }
     }
 
@@ -233,7 +236,7 @@ final class PsyncReplica implements Replica {
     /// Waits until the offset of the snapshot is announced; returns false if the replica has disconnected.
     private boolean awaitOffset() {
         while (endReason == null && !announceOffset()) {
-            owner.time().parkNs(this, POLL_NS);
+            psyncReplicas.clock().parkNs(this, POLL_NS);
         }
         return endReason == null;
     }
@@ -243,30 +246,30 @@ final class PsyncReplica implements Replica {
     /// @return false if they are not known yet
     private boolean announceOffset() {
         var start = cursor;
-        var stream = owner.stream();
+        var stream = psyncReplicas.stream();
         if (start == null || stream == null) {
             return false;
         }
-        if (announced == null && speaksPsync) {
+        if (announcedCursor == null && speaksPsync) {
             synchronized (this) {
-                push("+FULLRESYNC " + stream.id() + " " + start.offset() + "\r\n");
+                push("+FULLRESYNC " + stream.replicationId() + " " + start.offset() + "\r\n");
             }
-        } else if (announced != null && announced != start) {
-            end("the snapshot had to be repeated, because the databases were emptied");
+        } else if (announcedCursor != null && announcedCursor != start) {
+            disconnect("the snapshot had to be repeated, because the databases were emptied");
         }
-        announced = start;
+        announcedCursor = start;
         return true;
     }
 
-    private boolean send(FileChannel file) throws IOException {
+    private boolean sendFile(FileChannel file) throws IOException {
         long size = file.size();
         long at = 0;
         while (at < size) {
             if (endReason != null) {
                 return false;
             }
-            if (isFull()) {
-                owner.time().parkNs(this, POLL_NS);
+            if (isSendQueueFull()) {
+                psyncReplicas.clock().parkNs(this, POLL_NS);
                 continue;
             }
             int length = (int) Math.min(CHUNK_BYTES, size - at);
@@ -291,7 +294,7 @@ final class PsyncReplica implements Replica {
 
     private void awaitEmptyQueue() {
         while (endReason == null && !isQueueEmpty()) {
-            owner.time().parkNs(this, POLL_NS);
+            psyncReplicas.clock().parkNs(this, POLL_NS);
         }
     }
 
@@ -299,9 +302,9 @@ final class PsyncReplica implements Replica {
         return unsentBuffers == 0;
     }
 
-    private synchronized boolean isFull() {
-        return unsentBytes >= (MemoryCeiling.PROCESS.hasRoom(0) ? WINDOW_BYTES : CHUNK_BYTES)
-                || unsentBuffers >= WINDOW_BUFFERS;
+    private synchronized boolean isSendQueueFull() {
+        return unsentBytes >= (MemoryCeiling.PROCESS.hasRoom(0) ? SEND_QUEUE_BYTES_MAX : CHUNK_BYTES)
+                || unsentBuffers >= SEND_QUEUE_BUFFERS_MAX;
     }
 
     @GuardedBy("this")
@@ -325,8 +328,8 @@ final class PsyncReplica implements Replica {
         if (stage == Stage.ONLINE) {
             sendPending();
         } else {
-            heardAtNs = owner.time().nowNs();
-            LockSupport.unpark(thread);
+            heardAtNs = psyncReplicas.clock().nowNs();
+            LockSupport.unpark(fullSyncThread);
         }
     }
 
@@ -341,14 +344,14 @@ final class PsyncReplica implements Replica {
 
     /// Sends as many further bytes of the stream as there is room for. Safe for any thread.
     void sendPending() {
-        var stream = owner.stream();
+        var stream = psyncReplicas.stream();
         var from = cursor;
         if (stream == null || from == null || stage != Stage.ONLINE || introduction.wantsOnlySnapshot()) {
             return;
         }
         synchronized (this) {
-            while (endReason == null && !isFull()) {
-                var bytes = stream.take(from, CHUNK_BYTES);
+            while (endReason == null && !isSendQueueFull()) {
+                var bytes = stream.takeBytes(from, CHUNK_BYTES);
                 if (bytes == null) {
                     return;
                 }
@@ -358,22 +361,22 @@ final class PsyncReplica implements Replica {
     }
 
     /// Called for REPLCONF ACK: up to which offset the replica has the stream, and up to which on disk.
-    void acknowledged(long offset, long onDisk) {
-        heardAtNs = owner.time().nowNs();
-        var stream = owner.stream();
-        if (stream != null && onDisk > 0) {
-            durable = Math.max(durable, stream.positionAt(onDisk));
+    void onAck(long offset, long durableOffset) {
+        heardAtNs = psyncReplicas.clock().nowNs();
+        var stream = psyncReplicas.stream();
+        if (stream != null && durableOffset > 0) {
+            durablePosition = Math.max(durablePosition, stream.journalPositionAt(durableOffset));
         }
-        if (stream != null && offset > acknowledged) {
-            acknowledged = offset;
-            received = Math.max(received, stream.positionAt(offset));
+        if (stream != null && offset > acknowledgedOffset) {
+            acknowledgedOffset = offset;
+            receivedPosition = Math.max(receivedPosition, stream.journalPositionAt(offset));
         }
     }
 
     /// Called once a second: sends a heartbeat if there is nothing else to send.
     void keepAlive() {
         synchronized (this) {
-            if (stage == Stage.WAIT_BGSAVE && endReason == null && !isFull()) {
+            if (stage == Stage.WAIT_BGSAVE && endReason == null && !isSendQueueFull()) {
                 push("\n");
             }
         }
@@ -382,29 +385,29 @@ final class PsyncReplica implements Replica {
     /// Whether the replica has read nothing of its file for more than `seconds`, or has sent no acknowledgement
     /// afterwards. The latter applies only to a client that sends one every second.
     boolean isSilentFor(int seconds) {
-        return (stage == Stage.SEND_BULK || (speaksPsync && isOnline() && acknowledged >= 0))
-                && owner.time().nowNs() - heardAtNs > TimeUnit.SECONDS.toNanos(seconds);
+        return (stage == Stage.SEND_BULK || (speaksPsync && isOnline() && acknowledgedOffset >= 0))
+                && psyncReplicas.clock().nowNs() - heardAtNs > TimeUnit.SECONDS.toNanos(seconds);
     }
 
     /// Bytes of the stream that were not sent to it yet.
-    long behind() {
-        var stream = owner.stream();
+    long lagBytes() {
+        var stream = psyncReplicas.stream();
         var from = cursor;
         if (stream == null || from == null) {
             return 0;
         }
         synchronized (this) {
-            return stream.behind(from) + (stage == Stage.ONLINE ? unsentBytes : 0);
+            return stream.lagBytes(from) + (stage == Stage.ONLINE ? unsentBytes : 0);
         }
     }
 
     /// Whether the replica has been more than `softBytes` behind for `seconds`. Called periodically.
-    boolean isTooSlow(long behind, long softBytes, int seconds) {
-        if (softBytes == 0 || behind <= softBytes) {
+    boolean isTooSlow(long lagBytes, long softBytes, int seconds) {
+        if (softBytes == 0 || lagBytes <= softBytes) {
             slowSinceNs = 0;
             return false;
         }
-        long now = owner.time().nowNs();
+        long now = psyncReplicas.clock().nowNs();
         if (slowSinceNs == 0) {
             slowSinceNs = now;
         }
@@ -412,7 +415,7 @@ final class PsyncReplica implements Replica {
     }
 
     @Override
-    public void end(String reason) {
+    public void disconnect(String reason) {
         synchronized (this) {
             if (endReason != null) {
                 return;
@@ -420,8 +423,8 @@ final class PsyncReplica implements Replica {
             endReason = reason;
         }
         LOG.log(Level.INFO, "Closing the connection to {0}: {1}", new Object[] {name(), reason});
-        owner.left(this);
+        psyncReplicas.removeReplica(this);
         session.connection().close();
-        LockSupport.unpark(thread);
+        LockSupport.unpark(fullSyncThread);
     }
 }

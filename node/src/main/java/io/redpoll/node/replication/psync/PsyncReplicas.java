@@ -32,7 +32,7 @@ public final class PsyncReplicas implements AutoCloseable {
     public static final int FULL_SYNCS_MAX = 16;
 
     /// Enough for the replies of a pipelined handshake. The limits for clients do not cover a replica's output.
-    private static final int PENDING_BYTES_MAX = 16 << 10;
+    private static final int PENDING_OUTPUT_BYTES_MAX = 16 << 10;
 
     private final Semaphore fullSyncPermits = new Semaphore(FULL_SYNCS_MAX);
     private final ConnectedReplicas connectedReplicas;
@@ -45,7 +45,7 @@ public final class PsyncReplicas implements AutoCloseable {
     // Used only by the periodic task.
     private long checkedAtNs;
     private long pingedAtNs;
-    private long usedAtNs;
+    private long streamUsedAtNs;
 
     public PsyncReplicas(
             ConnectedReplicas connectedReplicas,
@@ -56,12 +56,12 @@ public final class PsyncReplicas implements AutoCloseable {
         this.data = data;
         this.config = config;
         this.random = random;
-        this.checkedAtNs = data.time().nowNs();
+        this.checkedAtNs = data.monotonicClock().nowNs();
         this.pingedAtNs = checkedAtNs;
-        this.usedAtNs = checkedAtNs;
+        this.streamUsedAtNs = checkedAtNs;
     }
 
-    ConnectedReplicas replicas() {
+    ConnectedReplicas connectedReplicas() {
         return connectedReplicas;
     }
 
@@ -69,8 +69,8 @@ public final class PsyncReplicas implements AutoCloseable {
         return fullSyncPermits;
     }
 
-    MonotonicClock time() {
-        return data.time();
+    MonotonicClock clock() {
+        return data.monotonicClock();
     }
 
     Saver saver() {
@@ -81,27 +81,27 @@ public final class PsyncReplicas implements AutoCloseable {
     @Nullable
     CommandStream stream() {
         var current = stream;
-        return current == null || current.isOver() ? null : current;
+        return current == null || current.isEnded() ? null : current;
     }
 
     /// SYNC: sends all data, then the stream.
-    void sync(Session session) {
-        begin(session, new PsyncReplica(this, session, false)).start();
+    void handleSync(Session session) {
+        begin(session, new PsyncReplica(this, session, false)).startFullSync();
     }
 
     /// PSYNC: continues the stream at the client's offset, or sends all data first.
     ///
     /// @param offset the offset of the first byte that the client does not have, counted from 1
-    void sync(Session session, String id, long offset) {
+    void handlePsync(Session session, String id, long offset) {
         var replica = begin(session, new PsyncReplica(this, session, true));
         var current = stream;
-        if (current != null && current.resume(replica, id, offset - 1)) {
+        if (current != null && current.tryResumeReplica(replica, id, offset - 1)) {
             connectedReplicas.countPartialSync();
             LOG.log(Level.INFO, "Partial resynchronization of {0}:{1} from offset {2}, {3} bytes behind", new Object[] {
                 replica.host(),
                 Integer.toString(replica.port()),
                 Long.toString(offset),
-                Long.toString(current.end() - offset + 1)
+                Long.toString(current.endOffset() - offset + 1)
             });
             replica.continueStream(
                     "+CONTINUE" + (session.replicaIntroduction().acceptsNewReplicationId() ? " " + id : "") + "\r\n");
@@ -110,18 +110,18 @@ public final class PsyncReplicas implements AutoCloseable {
         if (!id.equals("?")) {
             connectedReplicas.countRefusedPartialSync();
         }
-        replica.start();
+        replica.startFullSync();
     }
 
     /// Turns the client's connection into a replication stream. Replies to earlier commands are sent first,
     /// because everything after them is replication data.
     private PsyncReplica begin(Session session, PsyncReplica replica) {
         if (all().size() >= ConnectedReplicas.REPLICAS_MAX) {
-            throw CommandException.error(ConnectedReplicas.TOO_MANY);
+            throw CommandException.error(ConnectedReplicas.TOO_MANY_REPLICAS_ERROR);
         }
         // A reply about data may have to wait for replicas or the disk, and the stream cannot wait behind it.
         if (session.replyDependencies().hasDataDependentReply()
-                || session.reply().size() + session.connection().outputBytes() > PENDING_BYTES_MAX) {
+                || session.reply().size() + session.connection().outputBytes() > PENDING_OUTPUT_BYTES_MAX) {
             throw CommandException.error("SYNC and PSYNC are invalid with pending output");
         }
         var before = session.reply().takeBuffer();
@@ -129,49 +129,49 @@ public final class PsyncReplicas implements AutoCloseable {
             session.connection().push(before, () -> {});
         }
         session.becomeReplica();
-        session.onDisconnect(this, () -> replica.end("the replica has disconnected"));
+        session.onDisconnect(this, () -> replica.disconnect("the replica has disconnected"));
         connectedReplicas.add(replica);
         return replica;
     }
 
     /// Called at the moment of a snapshot, under all slot locks: the replica gets the stream from here on.
-    void join(PsyncReplica replica) {
+    void joinStream(PsyncReplica replica) {
         var journal = data.journal();
         journal.activate();
         var current = stream;
-        if (current != null && current.join(replica, journal.end())) {
+        if (current != null && current.addReplica(replica, journal.end())) {
             return;
         }
         var reader = journal.openReader(journal.end());
         if (reader == null) {
-            replica.end("the journal was reset");
+            replica.disconnect("the journal was reset");
             return;
         }
         var id = new byte[ID_BYTES];
         random.nextBytes(id);
         var newStream = new CommandStream(
-                HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes(), data.time());
-        newStream.join(replica, journal.end());
+                HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes(), data.monotonicClock());
+        newStream.addReplica(replica, journal.end());
         stream = newStream;
         newStream.start();
     }
 
-    void left(PsyncReplica replica) {
+    void removeReplica(PsyncReplica replica) {
         connectedReplicas.remove(replica);
         var current = stream;
         if (current != null) {
-            current.leave(replica);
+            current.removeReplica(replica);
         }
     }
 
     /// REPLCONF ACK. Ignored if the client is not a replica.
     ///
-    /// @param durable the offset up to which the replica has the stream on disk; 0 if unknown
-    void acknowledged(Session session, long offset, long durable) {
+    /// @param durableOffset the offset up to which the replica has the stream on disk; 0 if unknown
+    void onAck(Session session, long offset, long durableOffset) {
         for (var each : connectedReplicas.all()) {
             if (each instanceof PsyncReplica replica && replica.session() == session) {
-                replica.acknowledged(offset, durable);
-                connectedReplicas.acknowledged();
+                replica.onAck(offset, durableOffset);
+                connectedReplicas.notifyAckListeners();
                 return;
             }
         }
@@ -186,7 +186,7 @@ public final class PsyncReplicas implements AutoCloseable {
     }
 
     /// As in Redis, published messages are part of the stream. They are dropped if the process has no room.
-    public void published(Publication publication) {
+    public void forwardPublication(Publication publication) {
         var current = stream;
         if (current == null
                 || current.isUnused()
@@ -200,7 +200,7 @@ public final class PsyncReplicas implements AutoCloseable {
         command.bulk(publication.getPayload().asReadOnlyByteBuffer());
         var bytes = command.takeBuffer();
         if (bytes != null) {
-            current.add(bytes);
+            current.enqueueCommand(bytes);
         }
     }
 
@@ -208,7 +208,7 @@ public final class PsyncReplicas implements AutoCloseable {
     ///
     /// @param hasUpstream false if this node is a replica that has lost its own master
     public void tick(boolean hasUpstream) {
-        long now = data.time().nowNs();
+        long now = data.monotonicClock().nowNs();
         var replicas = all();
         replicas.forEach(this::checkLimits);
         if (now - checkedAtNs < TimeUnit.SECONDS.toNanos(1)) {
@@ -222,14 +222,14 @@ public final class PsyncReplicas implements AutoCloseable {
         }
         var settings = config.get();
         if (!current.isUnused()) {
-            usedAtNs = now;
+            streamUsedAtNs = now;
             // As in Redis, this node sends no PING if it is a replica that has lost its own master.
             if (hasUpstream && now - pingedAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
                 pingedAtNs = now;
-                current.add(PING);
+                current.enqueueCommand(PING);
             }
         } else if (settings.backlogTtlSeconds() > 0
-                && now - usedAtNs > TimeUnit.SECONDS.toNanos(settings.backlogTtlSeconds())) {
+                && now - streamUsedAtNs > TimeUnit.SECONDS.toNanos(settings.backlogTtlSeconds())) {
             LOG.log(
                     Level.INFO,
                     "Replication backlog freed after {0} seconds without connected replicas.",
@@ -247,17 +247,17 @@ public final class PsyncReplicas implements AutoCloseable {
 
     private void checkLimits(PsyncReplica replica) {
         var limit = config.get().outputLimit();
-        long behind = replica.behind();
+        long behind = replica.lagBytes();
         if ((limit.hardBytes() > 0 && behind > limit.hardBytes())
                 || replica.isTooSlow(behind, limit.softBytes(), limit.softSeconds())) {
-            replica.end("it is %d bytes behind, too much by client-output-buffer-limit".formatted(behind));
+            replica.disconnect("it is %d bytes behind, too much by client-output-buffer-limit".formatted(behind));
         } else if (replica.isSilentFor(config.get().timeoutSeconds())) {
-            replica.end("it does not respond");
+            replica.disconnect("it does not respond");
         }
     }
 
     /// Disconnects all replicas. They get all data when they come back.
-    public void end(String reason) {
+    public void endStream(String reason) {
         var current = stream;
         if (current != null) {
             current.end(reason);

@@ -36,69 +36,69 @@ public final class RedisMasters implements AutoCloseable {
     private static final long SWITCH_INTERVAL_NS_MIN = TimeUnit.SECONDS.toNanos(1);
 
     /// Matches the part of an "unknown command" error that repeats the command's arguments, which are user data.
-    private static final String ARGUMENTS = "(?s), with args beginning with.*";
+    private static final String ERROR_ARGUMENTS_REGEX = "(?s), with args beginning with.*";
 
     private final LocalData data;
     private final NodeIdentity identity;
-    private final int port;
+    private final int clientPort;
     private final Supplier<ReplicationConfig> config;
     private final TlsContext tls;
     private final Disk disk;
     private final RandomGenerator random;
     private final ConnectedReplicas replicas;
     private final BooleanSupplier isMonitoredReplica;
-    private final BiConsumer<MasterLink, Master> onOtherProtocol;
+    private final BiConsumer<MasterLink, Master> onProtocolSwitch;
 
     private volatile long nextSwitchNs;
-    private @Nullable MasterStreamApplier client;
-    private long failures;
+    private @Nullable MasterStreamApplier applier;
+    private long failedCommandCount;
 
     // The position at which the last link ended. Valid only while the journal does not change.
-    private RedisPosition position = RedisPosition.NONE;
-    private EpochTable epochs = EpochTable.EMPTY;
-    private long end;
+    private RedisPosition positionAtLinkStop = RedisPosition.NONE;
+    private EpochTable epochsAtLinkStop = EpochTable.EMPTY;
+    private long journalEndAtLinkStop;
 
-    /// @param onOtherProtocol called on a separate thread with a link that must be replaced, because the master
+    /// @param onProtocolSwitch called on a separate thread with a link that must be replaced, because the master
     ///     needs the other protocol (gRPC or PSYNC)
     public RedisMasters(
             LocalData data,
             NodeIdentity identity,
-            int port,
+            int clientPort,
             Supplier<ReplicationConfig> config,
             TlsContext tls,
             Disk disk,
             RandomGenerator random,
             ConnectedReplicas replicas,
             BooleanSupplier isMonitoredReplica,
-            BiConsumer<MasterLink, Master> onOtherProtocol) {
+            BiConsumer<MasterLink, Master> onProtocolSwitch) {
         this.data = data;
         this.identity = identity;
-        this.port = port;
+        this.clientPort = clientPort;
         this.config = config;
         this.tls = tls;
         this.disk = disk;
         this.random = random;
         this.replicas = replicas;
         this.isMonitoredReplica = isMonitoredReplica;
-        this.onOtherProtocol = onOtherProtocol;
-        this.nextSwitchNs = data.time().nowNs();
+        this.onProtocolSwitch = onProtocolSwitch;
+        this.nextSwitchNs = data.monotonicClock().nowNs();
     }
 
     /// Creates a link that resumes where the last link ended, if nothing was written or deleted here since.
     ///
     /// @param caughtUp whether the data here is complete, though possibly old
-    public synchronized PsyncLink link(Master master, boolean caughtUp, DataLossPolicy dataLoss) {
+    public synchronized PsyncLink createLink(Master master, boolean caughtUp, DataLossPolicy dataLoss) {
         var journal = data.journal();
-        boolean isUnchanged = journal.end() == end
-                && journal.epochs().equals(epochs)
+        boolean isUnchanged = journal.end() == journalEndAtLinkStop
+                && journal.epochs().equals(epochsAtLinkStop)
                 && !data.recovery().missingWrites().any();
-        return new PsyncLink(this, master, caughtUp, isUnchanged ? position : RedisPosition.NONE, dataLoss);
+        return new PsyncLink(this, master, caughtUp, isUnchanged ? positionAtLinkStop : RedisPosition.NONE, dataLoss);
     }
 
     /// Switches a link from gRPC to PSYNC, because the master is a Redis server.
     public void switchToPsync(MasterLink link) {
-        var master = link.mayReplace() ? link.master() : link.master().withoutReplacing();
-        replace(link, master.asRedisServer());
+        var master = link.mayReplaceLocalData() ? link.master() : link.master().withoutDataReplacement();
+        replaceLinkAsync(link, master.asRedisServer());
     }
 
     /// Switches a link from PSYNC to gRPC, because a node has replaced a Redis server. If that node is empty, it does
@@ -106,50 +106,52 @@ public final class RedisMasters implements AutoCloseable {
     ///
     /// Does nothing within a second of the last switch, so the link must try again.
     void switchToGrpc(PsyncLink link, boolean hasKeys) {
-        long nowNs = data.time().nowNs();
+        long nowNs = data.monotonicClock().nowNs();
         if (nowNs - nextSwitchNs < 0) {
             return;
         }
         nextSwitchNs = nowNs + SWITCH_INTERVAL_NS_MIN;
         var master = link.master();
-        var node = Master.at(master.host(), master.port());
-        replace(link, master.mayReplace() || hasKeys ? node : node.withoutReplacing());
+        var node = Master.atAddress(master.host(), master.port());
+        replaceLinkAsync(link, master.mayReplaceData() || hasKeys ? node : node.withoutDataReplacement());
     }
 
     /// On another thread, because stopping a link waits for the link's own thread.
-    private void replace(MasterLink link, Master master) {
-        Thread.ofVirtual().name("master-link").start(() -> onOtherProtocol.accept(link, master));
+    private void replaceLinkAsync(MasterLink link, Master master) {
+        Thread.ofVirtual().name("master-link").start(() -> onProtocolSwitch.accept(link, master));
     }
 
     /// Called when a link has ended at this position.
-    synchronized void stopped(RedisPosition last) {
-        position = last;
-        epochs = data.journal().epochs();
-        end = data.journal().end();
+    synchronized void onLinkStopped(RedisPosition last) {
+        positionAtLinkStop = last;
+        epochsAtLinkStop = data.journal().epochs();
+        journalEndAtLinkStop = data.journal().end();
         replicas.endAll("the master of this node changes");
     }
 
     /// The client that runs the master's commands. All links share it, one link at a time.
-    synchronized MasterStreamApplier client() {
-        var known = client;
+    synchronized MasterStreamApplier applier() {
+        var known = applier;
         if (known == null) {
             known = new MasterStreamApplier(
-                    data.dispatchers().create(), data.keyspace().databaseCount(), this::failed);
-            client = known;
+                    data.dispatchers().create(), data.keyspace().databaseCount(), this::onCommandFailed);
+            applier = known;
         }
         return known;
     }
 
     /// Called when a command has failed. As in Redis, replication continues. The first failures are logged, later ones
     /// less and less often.
-    private void failed(String command, String error) {
-        failures++;
-        if (Long.bitCount(failures) == 1) {
+    private void onCommandFailed(String command, String error) {
+        failedCommandCount++;
+        if (Long.bitCount(failedCommandCount) == 1) {
             LOG.log(
                     Level.SEVERE,
                     "This replica may differ from its master: the command {0} of the replication stream failed here: {1}"
                             + " ({2} failures since the start). A full resynchronization repairs this",
-                    new Object[] {command, error.replaceFirst(ARGUMENTS, ""), Long.toString(failures)});
+                    new Object[] {
+                        command, error.replaceFirst(ERROR_ARGUMENTS_REGEX, ""), Long.toString(failedCommandCount)
+                    });
         }
     }
 
@@ -162,14 +164,14 @@ public final class RedisMasters implements AutoCloseable {
     /// the data of a Redis server does not win an election by its epoch.
     ///
     /// @return the name of the epoch's coordinator
-    String promise(long epoch) throws IOException {
-        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong()) + EpochTables.FROM_REDIS;
+    String promiseEpoch(long epoch) throws IOException {
+        var coordinator = identity.nodeId() + "/" + Long.toHexString(random.nextLong()) + EpochTables.FROM_REDIS_SUFFIX;
         if (identity.shardId().isEmpty() || isMonitoredReplica.getAsBoolean()) {
             var id = new byte[ID_BYTES];
             random.nextBytes(id);
-            identity.adopt(HexFormat.of().formatHex(id), epoch, coordinator);
+            identity.adoptShardAndEpoch(HexFormat.of().formatHex(id), epoch, coordinator);
         } else {
-            identity.promise(epoch, coordinator);
+            identity.promiseEpoch(epoch, coordinator);
         }
         return coordinator;
     }
@@ -188,15 +190,15 @@ public final class RedisMasters implements AutoCloseable {
 
     /// The port on which this node serves clients.
     int port() {
-        return port;
+        return clientPort;
     }
 
     /// Called after the last link has ended.
     @Override
     public synchronized void close() {
-        if (client != null) {
-            client.close();
-            client = null;
+        if (applier != null) {
+            applier.close();
+            applier = null;
         }
     }
 

@@ -17,7 +17,7 @@ record RedisPosition(String replicationId, long offset, int database) {
         return new RedisPosition(id, offset, database);
     }
 
-    RedisPosition after(long bytes, int selected) {
-        return new RedisPosition(replicationId, offset + bytes, selected);
+    RedisPosition advancedBy(long bytes, int selectedDatabase) {
+        return new RedisPosition(replicationId, offset + bytes, selectedDatabase);
     }
 }

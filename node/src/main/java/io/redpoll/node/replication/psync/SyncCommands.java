@@ -24,15 +24,16 @@ import java.util.function.BooleanSupplier;
 
 /// Redis's own replication protocol, in which a redis-server, redis-cli or a tool follows this node.
 public final class SyncCommands implements Family {
-    /// An option of REPLCONF that only a Redpoll node knows. It replies with OK, or with the error [#NO_KEYS].
-    static final String HAS_KEYS = "redpoll-keys";
+    /// An option of REPLCONF that only a Redpoll node knows. It replies with OK, or with the error
+    /// [#NO_KEYS_ERROR].
+    static final String HAS_KEYS_OPTION = "redpoll-keys";
 
-    static final String NO_KEYS = "This node has no keys";
+    static final String NO_KEYS_ERROR = "This node has no keys";
 
     private static final Slice UPGRADE = Slice.of("upgrade");
 
     /// The maximum size of a host name including the terminating NUL, as in Redis (anet.h, NET_HOST_STR_LEN).
-    private static final int HOST_BYTES = 256;
+    private static final int HOST_BYTES_MAX = 256;
 
     private final PsyncReplicas replicas;
     private final LocalData data;
@@ -61,8 +62,8 @@ public final class SyncCommands implements Family {
     /// lines may precede the file. Sends nothing if the client is already a replica.
     void sync(Call call) {
         if (!call.session().isReplica()) {
-            requireLink();
-            replicas.sync(call.session());
+            requireAllData();
+            replicas.handleSync(call.session());
         }
     }
 
@@ -83,12 +84,12 @@ public final class SyncCommands implements Family {
                     ? CommandException.FAILOVER_SENT_TO_MASTER
                     : CommandException.FAILOVER_REPLID_MISMATCH;
         }
-        requireLink();
+        requireAllData();
         long offset = call.longAt(2);
-        replicas.sync(call.session(), call.at(1).toString(), offset);
+        replicas.handlePsync(call.session(), call.at(1).toString(), offset);
     }
 
-    private void requireLink() {
+    private void requireAllData() {
         if (!hasAllData.getAsBoolean()) {
             throw CommandException.NO_MASTER_LINK;
         }
@@ -111,41 +112,41 @@ public final class SyncCommands implements Family {
             switch (Ascii.toLowerCase(call.at(i).toString())) {
                 case "listening-port" -> introduction.port((int) call.longAt(i + 1));
                 case "ip-address" -> {
-                    var host = host(value);
+                    var host = parseHost(value);
                     call.session()
                             .chargeHeap(
                                     2L * (host.length() - introduction.host().length()));
                     introduction.setHost(host);
                 }
                 case "capa" -> introduction.addCapability(value.toString());
-                case "rdb-only" -> introduction.setWantsOnlySnapshot(zeroOrOne(call, i + 1));
-                case "rdb-filter-only" -> filter(introduction, value.toString());
+                case "rdb-only" -> introduction.setWantsOnlySnapshot(parseZeroOrOne(call, i + 1));
+                case "rdb-filter-only" -> applyRdbFilter(introduction, value.toString());
                 case "version" -> introduction.setValkey9(isValkey9(value));
-                case HAS_KEYS -> requireKeys(call, i);
+                case HAS_KEYS_OPTION -> requireKeys(call, i);
                 case "ack" -> {
-                    acknowledge(call, i);
+                    handleAck(call, i);
                     return;
                 }
                 case "getack" -> {
                     return;
                 }
-                default -> throw unrecognized(call, i);
+                default -> throw unrecognizedOptionError(call, i);
             }
         }
         call.reply().ok();
     }
 
-    private static CommandException unrecognized(Call call, int index) {
+    private static CommandException unrecognizedOptionError(Call call, int index) {
         return CommandException.error("Unrecognized REPLCONF option: " + call.at(index));
     }
 
     /// If `rename-command` has hidden UPGRADE, this node replies like Redis, so that the replica stays with PSYNC.
     private void requireKeys(Call call, int index) {
         if (data.commands().get().find(UPGRADE) == null) {
-            throw unrecognized(call, index);
+            throw unrecognizedOptionError(call, index);
         }
-        if (data.state().is(ServingState.LOADING) || data.keys() == 0) {
-            throw CommandException.error(NO_KEYS);
+        if (data.state().is(ServingState.LOADING) || data.keyCount() == 0) {
+            throw CommandException.error(NO_KEYS_ERROR);
         }
     }
 
@@ -155,15 +156,15 @@ public final class SyncCommands implements Family {
         return number.matches("[0-9]{1,4}") && Integer.parseInt(number) >= 9;
     }
 
-    private static String host(Slice value) {
-        if (value.length() >= HOST_BYTES) {
+    private static String parseHost(Slice value) {
+        if (value.length() >= HOST_BYTES_MAX) {
             throw CommandException.error(
                     "REPLCONF ip-address provided by replica instance is too long: " + value.length() + " bytes");
         }
         return value.toString();
     }
 
-    private static boolean zeroOrOne(Call call, int index) {
+    private static boolean parseZeroOrOne(Call call, int index) {
         long value = call.longAt(index);
         if (value < 0 || value > 1) {
             throw CommandException.NOT_ZERO_OR_ONE;
@@ -171,7 +172,7 @@ public final class SyncCommands implements Family {
         return value == 1;
     }
 
-    private static void filter(ReplicaIntroduction introduction, String wanted) {
+    private static void applyRdbFilter(ReplicaIntroduction introduction, String wanted) {
         boolean functions = false;
         for (var part : wanted.split(" ", -1)) {
             if (part.equalsIgnoreCase("functions")) {
@@ -184,7 +185,7 @@ public final class SyncCommands implements Family {
     }
 
     /// Parses `ACK offset [FACK offset]`; the second offset is the one that the replica has on disk.
-    private void acknowledge(Call call, int index) {
+    private void handleAck(Call call, int index) {
         var offset = call.at(index + 1);
         if (!call.session().isReplica() || !offset.isLong()) {
             return;
@@ -192,7 +193,7 @@ public final class SyncCommands implements Family {
         boolean isDurable = call.count() > index + 3
                 && call.at(index + 2).is("fack")
                 && call.at(index + 3).isLong();
-        replicas.acknowledged(
+        replicas.onAck(
                 call.session(), offset.toLong(), isDurable ? call.at(index + 3).toLong() : 0);
     }
 }

@@ -13,31 +13,31 @@ public final class ConnectedReplicas {
     private static final long NS_PER_SECOND = 1_000_000_000;
 
     /// Small enough that the messages in progress need little of the replica's heap.
-    private static final int PART_BYTES = 256 << 10;
+    private static final int DEFAULT_MESSAGE_BYTES = 256 << 10;
 
     /// The most replicas of each protocol. Each may have a thread, and a megabyte of unsent output.
     public static final int REPLICAS_MAX = Math.clamp(HeapBudget.PEERS.bytesMax() / (512 << 10), 8, 128);
 
-    public static final String TOO_MANY = "max number of replicas reached";
+    public static final String TOO_MANY_REPLICAS_ERROR = "max number of replicas reached";
 
-    private final List<Replica> connected = new CopyOnWriteArrayList<>();
+    private final List<Replica> replicas = new CopyOnWriteArrayList<>();
     private final Quorum quorum = new Quorum();
     private final List<AcknowledgementListener> listeners = new CopyOnWriteArrayList<>();
     private final LongAdder fullSyncs = new LongAdder();
     private final LongAdder partialSyncs = new LongAdder();
     private final LongAdder refusedPartialSyncs = new LongAdder();
     private final LongAdder droppedMessages = new LongAdder();
-    private final LongAccumulator receivedByFormer = new LongAccumulator(Math::max, 0);
-    private volatile int partBytes = PART_BYTES;
+    private final LongAccumulator formerReplicasPositionMax = new LongAccumulator(Math::max, 0);
+    private volatile int messageBytesMax = DEFAULT_MESSAGE_BYTES;
 
     /// The most bytes of data in one message to a replica.
-    int partBytes() {
-        return partBytes;
+    int messageBytesMax() {
+        return messageBytesMax;
     }
 
     /// For tests, which need small values to be sent in several parts as well.
-    public void partBytes(int bytes) {
-        partBytes = bytes;
+    public void setMessageBytesMax(int bytes) {
+        messageBytesMax = bytes;
     }
 
     /// The replicas that are Redpoll nodes, as the quorum for strict replication.
@@ -46,14 +46,14 @@ public final class ConnectedReplicas {
     }
 
     /// Adds a listener. Listeners are called in the order in which they were added.
-    public void onAcknowledgement(AcknowledgementListener listener) {
+    public void addAckListener(AcknowledgementListener listener) {
         listeners.add(listener);
     }
 
     /// Called by a replica's connection after each acknowledgement.
-    public void acknowledged() {
+    public void notifyAckListeners() {
         for (var listener : listeners) {
-            listener.replicaAcknowledged();
+            listener.onReplicaAck();
         }
     }
 
@@ -61,12 +61,12 @@ public final class ConnectedReplicas {
         if (replica instanceof GrpcReplica node) {
             quorum.add(node.feed());
         }
-        connected.add(replica);
+        replicas.add(replica);
     }
 
     public void remove(Replica replica) {
-        receivedByFormer.accumulate(replica.received());
-        connected.remove(replica);
+        formerReplicasPositionMax.accumulate(replica.receivedPosition());
+        replicas.remove(replica);
         if (replica instanceof GrpcReplica node) {
             quorum.remove(node.feed());
         }
@@ -100,11 +100,11 @@ public final class ConnectedReplicas {
     }
 
     public void endAll(String reason) {
-        connected.forEach(replica -> replica.end(reason));
+        replicas.forEach(replica -> replica.disconnect(reason));
     }
 
     public boolean isEmpty() {
-        return connected.isEmpty();
+        return replicas.isEmpty();
     }
 
     /// The number of published messages that were not delivered to a replica. A message counts once for each
@@ -114,12 +114,12 @@ public final class ConnectedReplicas {
     }
 
     public List<Replica> all() {
-        return connected;
+        return replicas;
     }
 
     /// The replicas that are Redpoll nodes.
-    public List<GrpcReplica> nodes() {
-        return connected.stream()
+    public List<GrpcReplica> grpcReplicas() {
+        return replicas.stream()
                 .filter(GrpcReplica.class::isInstance)
                 .map(GrpcReplica.class::cast)
                 .toList();
@@ -128,51 +128,52 @@ public final class ConnectedReplicas {
     /// Whether at least one Redpoll node follows and could become the master. Redis servers that follow do not
     /// count.
     public boolean isAnyNodeOnline() {
-        return nodes().stream().anyMatch(GrpcReplica::isOnline);
+        return grpcReplicas().stream().anyMatch(GrpcReplica::isOnline);
     }
 
     /// Whether a node that follows has a full disk.
     public boolean isAnyDiskFull() {
-        return nodes().stream().anyMatch(replica -> replica.progress().isDiskFull());
+        return grpcReplicas().stream().anyMatch(replica -> replica.progress().isDiskFull());
     }
 
     /// How many nodes follow and have room on their disks.
-    public long nodesWithRoom() {
-        return nodes().stream()
+    public long countNodesWithFreeDisk() {
+        return grpcReplicas().stream()
                 .filter(replica -> replica.isOnline() && !replica.progress().isDiskFull())
                 .count();
     }
 
     /// Whether another node follows and has the journal up to a position.
-    public boolean isAnyNodeAt(long position) {
-        return nodes().stream().anyMatch(replica -> isAt(replica, position));
+    public boolean hasAnyNodeReceived(long position) {
+        return grpcReplicas().stream().anyMatch(replica -> hasReceived(replica, position));
     }
 
-    /// Like [#isAnyNodeAt(long)], for the nodes that an election could choose.
+    /// Like [#hasAnyNodeReceived(long)], for the nodes that an election could choose.
     ///
-    /// @param replicas the IDs of all replicas of the shard
+    /// @param shardReplicaIds the IDs of all replicas of the shard
     /// @param isStrict whether replicas with `replica-priority 0` can win. Otherwise they count only if all have it
-    public boolean isAnySuccessorAt(long position, Collection<String> replicas, boolean isStrict) {
-        var listed = nodes().stream()
-                .filter(replica -> replicas.contains(replica.nodeId()))
+    public boolean hasAnyCandidateReceived(long position, Collection<String> shardReplicaIds, boolean isStrict) {
+        var listed = grpcReplicas().stream()
+                .filter(replica -> shardReplicaIds.contains(replica.nodeId()))
                 .toList();
         var excluded = listed.stream()
                 .filter(GrpcReplica::isNeverElected)
                 .map(GrpcReplica::nodeId)
                 .toList();
-        boolean allCount = isStrict || excluded.containsAll(replicas);
-        return listed.stream().anyMatch(replica -> isAt(replica, position) && (allCount || !replica.isNeverElected()));
+        boolean allCount = isStrict || excluded.containsAll(shardReplicaIds);
+        return listed.stream()
+                .anyMatch(replica -> hasReceived(replica, position) && (allCount || !replica.isNeverElected()));
     }
 
-    private static boolean isAt(GrpcReplica replica, long position) {
-        return replica.isOnline() && replica.received() >= position;
+    private static boolean hasReceived(GrpcReplica replica, long position) {
+        return replica.isOnline() && replica.receivedPosition() >= position;
     }
 
     /// How many replicas have the journal up to a position.
     public int received(long position) {
         int count = 0;
-        for (var replica : connected) {
-            if (replica.isOnline() && replica.received() >= position) {
+        for (var replica : replicas) {
+            if (replica.isOnline() && replica.receivedPosition() >= position) {
                 count++;
             }
         }
@@ -181,20 +182,20 @@ public final class ConnectedReplicas {
 
     /// Whether any replica has confirmed the journal up to a position since [#beginEpoch()], even if it has
     /// disconnected: a replica that takes over closes its connection first.
-    public boolean wasReceived(long position) {
-        return received(position) > 0 || receivedByFormer.get() >= position;
+    public boolean wasReceivedByAnyReplica(long position) {
+        return received(position) > 0 || formerReplicasPositionMax.get() >= position;
     }
 
     /// Called when this node becomes the master, possibly with another journal than before.
     public void beginEpoch() {
-        receivedByFormer.reset();
+        formerReplicasPositionMax.reset();
     }
 
     /// How many replicas have the journal on disk up to a position.
     public int durable(long position) {
         int count = 0;
-        for (var replica : connected) {
-            if (replica.isOnline() && replica.durable() >= position && replica.durable() > 0) {
+        for (var replica : replicas) {
+            if (replica.isOnline() && replica.durablePosition() >= position && replica.durablePosition() > 0) {
                 count++;
             }
         }
@@ -205,7 +206,7 @@ public final class ConnectedReplicas {
     /// second are ignored.
     public int countInSync(int lagSecondsMax, long nowNs) {
         int count = 0;
-        for (var replica : connected) {
+        for (var replica : replicas) {
             if (replica.isOnline() && (nowNs - replica.heardAtNs()) / NS_PER_SECOND <= lagSecondsMax) {
                 count++;
             }

@@ -33,7 +33,7 @@ public final class DataLossPolicy {
     private volatile boolean refusesReads;
 
     /// The journal position at which unrelated data was last saved; null before that.
-    private volatile @Nullable Position savedAt;
+    private volatile @Nullable Position lastBackupPosition;
 
     /// @param hasSentinels whether sentinels have watched this node, even if they do not reach it now
     /// @param isStrict in strict mode, only an operator may discard acknowledged writes
@@ -53,13 +53,13 @@ public final class DataLossPolicy {
     /// @param reason why data would be lost
     /// @param isStopped returns true to cancel the save
     /// @throws IOException if the data cannot be saved
-    public boolean allowsReplacement(Master master, String reason, BooleanSupplier isStopped)
+    public boolean tryAllowReplacement(Master master, String reason, BooleanSupplier isStopped)
             throws IOException, InterruptedException {
         if (data.state().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             refusesReads = false;
             return false;
         }
-        long keys = data.keys();
+        long keys = data.keyCount();
         if (keys == 0) {
             return true;
         }
@@ -88,12 +88,12 @@ public final class DataLossPolicy {
     /// which data is newer then. A failure is only logged, because this node would otherwise stay outdated.
     ///
     /// @return false if there are no keys, if they are copies from a Redis master, or if this was tried before
-    boolean savesUnrelatedData(Master master, BooleanSupplier isStopped) throws InterruptedException {
-        long keys = data.keys();
+    boolean backUpUnrelatedData(Master master, BooleanSupplier isStopped) throws InterruptedException {
+        long keys = data.keyCount();
         var position = data.position();
         boolean isCopyOfRedis =
-                MasterCheck.coordinatorOf(data.journal().epochs()).endsWith(EpochTables.FROM_REDIS);
-        if (keys == 0 || isCopyOfRedis || position.equals(savedAt)) {
+                MasterCheck.coordinatorOf(data.journal().epochs()).endsWith(EpochTables.FROM_REDIS_SUFFIX);
+        if (keys == 0 || isCopyOfRedis || position.equals(lastBackupPosition)) {
             return false;
         }
         try {
@@ -111,7 +111,7 @@ public final class DataLossPolicy {
                     "Cannot save the {0} keys of this node before the data of {1} replaces them: {2}",
                     new Object[] {Long.toString(keys), master, ErrorText.of(e)});
         }
-        savedAt = position;
+        lastBackupPosition = position;
         return true;
     }
 

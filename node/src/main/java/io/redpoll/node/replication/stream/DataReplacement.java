@@ -42,11 +42,11 @@ public final class DataReplacement {
     /// @return false if it was cancelled, so that nothing was changed
     /// @throws IllegalStateException if a library cannot be loaded: nothing was changed
     public boolean run(List<byte[]> libraries, BooleanSupplier isCancelled) throws InterruptedException {
-        var replacementOfLibraries = replacementOf(libraries);
-        if (!acquirePermit(isCancelled)) {
+        var replacementOfLibraries = prepareLibraries(libraries);
+        if (!acquireSnapshotPermit(isCancelled)) {
             return false;
         }
-        end(replace(replacementOfLibraries));
+        finishRewriteOrRelease(swapData(replacementOfLibraries));
         return true;
     }
 
@@ -56,7 +56,7 @@ public final class DataReplacement {
     /// @throws IllegalStateException if the new data cannot be loaded: see [DataReloader#restoreDeletedData()]
     public boolean runAfterDeletion(Loading loading, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        if (!acquirePermit(isCancelled)) {
+        if (!acquireSnapshotPermit(isCancelled)) {
             return false;
         }
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
@@ -65,7 +65,7 @@ public final class DataReplacement {
         data.recovery().reloader().loadAfterDeletion(() -> {
             Runnable replacementOfLibraries;
             try {
-                replacementOfLibraries = replacementOf(loading.run());
+                replacementOfLibraries = prepareLibraries(loading.run());
             } catch (IOException | RuntimeException e) {
                 failure[0] = e;
                 newKeyspace.deleteAll();
@@ -73,9 +73,9 @@ public final class DataReplacement {
                 data.observers().reportDataReplaced();
                 return;
             }
-            begun[0] = replace(replacementOfLibraries);
+            begun[0] = swapData(replacementOfLibraries);
         });
-        end(begun[0]);
+        finishRewriteOrRelease(begun[0]);
         if (failure[0] != null) {
             throw new IllegalStateException(failure[0]);
         }
@@ -83,7 +83,7 @@ public final class DataReplacement {
     }
 
     /// Waits until no snapshot is in progress, and keeps others from beginning.
-    private boolean acquirePermit(BooleanSupplier isCancelled) throws InterruptedException {
+    private boolean acquireSnapshotPermit(BooleanSupplier isCancelled) throws InterruptedException {
         data.rewriter().cancel();
         while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
             if (isCancelled.getAsBoolean()) {
@@ -94,7 +94,7 @@ public final class DataReplacement {
         return true;
     }
 
-    private @Nullable Rewrite replace(Runnable replacementOfLibraries) {
+    private @Nullable Rewrite swapData(Runnable replacementOfLibraries) {
         @Nullable Rewrite[] begun = {null};
         data.snapshots().beginApplying();
         try {
@@ -112,15 +112,15 @@ public final class DataReplacement {
         return begun[0];
     }
 
-    private void end(@Nullable Rewrite begun) {
-        if (begun == null) {
+    private void finishRewriteOrRelease(@Nullable Rewrite rewrite) {
+        if (rewrite == null) {
             data.snapshots().release();
         } else {
-            data.rewriter().completeAfterReplacement(begun);
+            data.rewriter().completeAfterReplacement(rewrite);
         }
     }
 
-    private Runnable replacementOf(List<byte[]> libraries) {
+    private Runnable prepareLibraries(List<byte[]> libraries) {
         try {
             return data.recovery().libraries().prepareReplacement(libraries);
         } catch (CommandException e) {

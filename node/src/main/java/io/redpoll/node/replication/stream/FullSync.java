@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class FullSync implements FeedReceiver.Resynchronization {
     private final LocalData data;
     private final BooleanSupplier isCancelled;
-    private final long start;
+    private final long startPosition;
     private final EpochTable history;
     private final ReassemblyBuffer buffer;
     private final MemoryThrottle throttle;
@@ -27,19 +27,19 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     private final Applier applier;
 
     /// Buffers the received commands on disk if there is no memory for old and new data together; otherwise null.
-    private final @Nullable ReceivedCommands file;
+    private final @Nullable ReceivedCommands spillFile;
 
     private boolean isInsideCommand;
-    private boolean closed;
+    private boolean isApplierClosed;
 
-    /// @param start journal position of the snapshot
+    /// @param startPosition journal position of the snapshot
     /// @param history the epochs before that position
     /// @param buffer an empty buffer for the received parts
     /// @param memoryBytes how much memory the new data needs
     /// @param isCancelled checked while [#replace()] waits for other snapshots
     public FullSync(
             LocalData data,
-            long start,
+            long startPosition,
             EpochTable history,
             ReassemblyBuffer buffer,
             long memoryBytes,
@@ -50,16 +50,16 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         }
         this.data = data;
         this.isCancelled = isCancelled;
-        this.start = start;
+        this.startPosition = startPosition;
         this.history = history;
         this.buffer = buffer;
-        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
-        this.file = data.recovery().reloader().hasRoomFor(memoryBytes)
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
+        this.spillFile = data.recovery().reloader().hasRoomFor(memoryBytes)
                 ? null
                 : data.recovery().receivedCommands();
         this.newKeyspace = data.recovery().newKeyspace();
         newKeyspace.loadLimit().beginReplication();
-        this.applier = data.applier(newKeyspace);
+        this.applier = data.newApplier(newKeyspace);
     }
 
     /// Applies the complete commands, and keeps an incomplete one at the end.
@@ -67,19 +67,19 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     public void add(ByteString commands, boolean more) throws IOException {
         boolean begins = !isInsideCommand;
         isInsideCommand = more;
-        if (file != null) {
+        if (spillFile != null) {
             if (begins) {
-                file.begin();
+                spillFile.begin();
             }
-            file.add(commands.asReadOnlyByteBuffer());
+            spillFile.add(commands.asReadOnlyByteBuffer());
             return;
         }
         if (begins) {
             applier.begin();
         }
-        throttle.await(commands.size());
+        throttle.awaitRoom(commands.size());
         buffer.add(commands);
-        buffer.drop(applier.applyCompleteCommands(buffer.address(), buffer.size()));
+        buffer.discardFirst(applier.applyCompleteCommands(buffer.address(), buffer.size()));
         if (!more && buffer.size() > 0) {
             throw new IllegalStateException("the snapshot ends within a command");
         }
@@ -89,14 +89,14 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     @Override
     public boolean replace() throws IOException, InterruptedException {
         var replacement =
-                new DataReplacement(data, newKeyspace, () -> data.journal().resetTo(start, history));
-        if (file == null) {
+                new DataReplacement(data, newKeyspace, () -> data.journal().resetTo(startPosition, history));
+        if (spillFile == null) {
             closeApplier();
             return replacement.run(applier.libraries(), isCancelled);
         }
         return replacement.runAfterDeletion(
                 () -> {
-                    file.applyTo(applier);
+                    spillFile.applyTo(applier);
                     closeApplier();
                     return applier.libraries();
                 },
@@ -104,8 +104,8 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     }
 
     private void closeApplier() {
-        if (!closed) {
-            closed = true;
+        if (!isApplierClosed) {
+            isApplierClosed = true;
             applier.close();
         }
     }
@@ -114,8 +114,8 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     public void close() {
         closeApplier();
         newKeyspace.close();
-        if (file != null) {
-            file.close();
+        if (spillFile != null) {
+            spillFile.close();
         }
     }
 }

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 /// takes a lock that its caller holds while it waits in [#stop()].
 public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private static final long TICK_MS = 1_000;
-    private static final long BROADCAST_RETRY_MS = 1;
+    private static final long INVALIDATION_RETRY_MS = 1;
 
     /// The connect timeout. It is short because, after a network failure, a new attempt succeeds at once, while an old
     /// attempt waits for the system to retransmit its first packet.
@@ -45,7 +45,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     /// The limit for a master's message. Parts of data are smaller; published messages are limited by the queue
     /// for a replica.
-    private static final int MESSAGE_BYTES_MAX = Publications.WAITING_BYTES_MAX + (64 << 10);
+    private static final int MESSAGE_BYTES_MAX = Publications.QUEUED_BYTES_MAX + (64 << 10);
 
     /// The flow-control window, as large as gRPC would choose for a fast, distant master. It is fixed, because
     /// otherwise gRPC sends an additional PING for each message to measure the round-trip time.
@@ -53,15 +53,15 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     private final LocalData data;
     private final ReplicaData replicaData;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final EventLoop loop;
-    private final Consumer<MasterLink> onRedisServer;
+    private final Consumer<MasterLink> onMasterNeedsPsync;
     private final FeedReceiver receiver;
 
     /// Used only by the event loop.
-    private @Nullable Connections current;
+    private @Nullable Connections currentConnections;
 
-    private boolean isBroadcastScheduled;
+    private boolean isInvalidationScheduled;
 
     /// They are cancelled at the end, because they would keep this link and its parsers in the heap.
     private final Set<Future<?>> timers = ConcurrentHashMap.newKeySet();
@@ -70,20 +70,20 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private final AtomicBoolean isAckQueued = new AtomicBoolean();
 
     /// @param loop must not be shut down while links use it
-    /// @param onRedisServer called if the master turns out to need PSYNC; must not block
+    /// @param onMasterNeedsPsync called if the master turns out to need PSYNC; must not block
     /// @param newReceiver creates the receiver that applies to `replicaData`
     public GrpcLink(
             LocalData data,
             ReplicaData replicaData,
-            PeerChannels peers,
+            PeerChannels peerChannels,
             EventLoop loop,
-            Consumer<MasterLink> onRedisServer,
+            Consumer<MasterLink> onMasterNeedsPsync,
             Function<FeedReceiver.Transport, FeedReceiver> newReceiver) {
         this.data = data;
         this.replicaData = replicaData;
-        this.peers = peers;
+        this.peerChannels = peerChannels;
         this.loop = loop;
-        this.onRedisServer = onRedisServer;
+        this.onMasterNeedsPsync = onMasterNeedsPsync;
         this.receiver = newReceiver.apply(this);
     }
 
@@ -95,30 +95,30 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     private void tick() {
         if (!receiver.isStopped()) {
-            receiver.tick();
+            receiver.reconnectIfTimedOut();
             replicaData.releaseCachedBlocks();
             schedule(this::tick, TICK_MS);
         }
     }
 
-    private void received(MasterMessage message) {
-        receiver.received(message);
-        if (!isBroadcastScheduled) {
-            broadcast();
+    private void onMasterMessage(MasterMessage message) {
+        receiver.onMessage(message);
+        if (!isInvalidationScheduled) {
+            sendInvalidations();
         }
     }
 
-    private void broadcast() {
-        isBroadcastScheduled = !receiver.isStopped() && !replicaData.tryBroadcast();
-        if (isBroadcastScheduled) {
-            schedule(this::broadcast, BROADCAST_RETRY_MS);
+    private void sendInvalidations() {
+        isInvalidationScheduled = !receiver.isStopped() && !replicaData.trySendInvalidations();
+        if (isInvalidationScheduled) {
+            schedule(this::sendInvalidations, INVALIDATION_RETRY_MS);
         }
     }
 
     @Override
     public void stop() {
         receiver.stop();
-        replicaData.cancel();
+        replicaData.cancelWaits();
         var ended = new CompletableFuture<@Nullable Void>();
         try {
             loop.execute(() -> {
@@ -142,12 +142,12 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     }
 
     @Override
-    public FeedReceiver.Link link() {
-        return receiver.link();
+    public FeedReceiver.Link linkState() {
+        return receiver.linkState();
     }
 
     @Override
-    public @Nullable ReplicationChain upstream() {
+    public @Nullable ReplicationChain upstreamChain() {
         return receiver.upstream();
     }
 
@@ -162,31 +162,31 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     }
 
     @Override
-    public boolean mayReplace() {
-        return receiver.mayReplace();
+    public boolean mayReplaceLocalData() {
+        return receiver.masterMayReplaceData();
     }
 
     @Override
-    public boolean hasReplaced() {
-        return master().mayReplace()
-                && link() == FeedReceiver.Link.CONNECTED
+    public boolean isReplacedDataDurable() {
+        return master().mayReplaceData()
+                && linkState() == FeedReceiver.Link.CONNECTED
                 && (data.recovery().file().writer() == null
                         || data.journal().file().durable() > 0);
     }
 
     @Override
-    public void replaced() {
-        receiver.replaced();
+    public void onDataReplaced() {
+        receiver.forbidDataReplacement();
     }
 
     @Override
     public long heardAtNs() {
-        return receiver.heardAtNs();
+        return receiver.lastHeardAtNs();
     }
 
     @Override
     public long downSinceNs() {
-        return receiver.downSinceNs();
+        return receiver.linkDownSinceNs();
     }
 
     @Override
@@ -195,8 +195,8 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     }
 
     @Override
-    public long syncBytes() {
-        return receiver.syncBytes();
+    public long syncReceivedBytes() {
+        return receiver.snapshotBytesReceived();
     }
 
     @Override
@@ -217,20 +217,20 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     @Override
     public void connect(Master master) {
-        current = new Connections(master);
+        currentConnections = new Connections(master);
     }
 
     @Override
     public void send(ReplicaMessage message) {
-        if (current != null) {
-            current.send(message);
+        if (currentConnections != null) {
+            currentConnections.send(message);
         }
     }
 
     @Override
     public void disconnect() {
-        var ended = current;
-        current = null;
+        var ended = currentConnections;
+        currentConnections = null;
         if (ended != null) {
             ended.channels.forEach(ManagedChannel::shutdownNow);
         }
@@ -258,7 +258,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         private final Master master;
         private final List<ManagedChannel> channels = new ArrayList<>();
         private @Nullable ReplicaMessage hello;
-        private @Nullable ClientCallStreamObserver<ReplicaMessage> requests;
+        private @Nullable ClientCallStreamObserver<ReplicaMessage> requestStream;
 
         /// The newest acknowledgement, while the master does not read. It makes the earlier ones needless.
         private @Nullable ReplicaMessage unsentAck;
@@ -268,27 +268,27 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
         }
 
         void send(ReplicaMessage message) {
-            if (requests != null) {
+            if (requestStream != null) {
                 unsentAck = message;
                 sendAck();
             } else if (message.hasHello()) {
                 hello = message;
                 var request =
                         StandbyRequest.newBuilder().setNodeId(message.getHello().getNodeId());
-                open(peers.builderFor(master.host(), master.port()))
-                        .standby(request.build(), new Receiver<>(_ -> standbyHeartbeat()));
+                openChannel(peerChannels.builderFor(master.host(), master.port()))
+                        .standby(request.build(), new Receiver<>(_ -> onStandbyHeartbeat()));
             }
         }
 
         private void sendAck() {
             var ack = unsentAck;
-            if (ack != null && requests != null && requests.isReady()) {
+            if (ack != null && requestStream != null && requestStream.isReady()) {
                 unsentAck = null;
-                requests.onNext(ack);
+                requestStream.onNext(ack);
             }
         }
 
-        private ReplicationGrpc.ReplicationStub open(NettyChannelBuilder builder) {
+        private ReplicationGrpc.ReplicationStub openChannel(NettyChannelBuilder builder) {
             channels.add(builder.eventLoopGroup(loop)
                     .executor(GrpcLink.this::runOnLoop)
                     .disableRetry()
@@ -299,17 +299,17 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             return ReplicationGrpc.newStub(channels.getLast());
         }
 
-        private void standbyHeartbeat() {
-            receiver.masterIsAlive();
-            if (requests == null) {
-                openStream(peers.builderForReplication(master.host(), master.port()));
+        private void onStandbyHeartbeat() {
+            receiver.noteMasterAlive();
+            if (requestStream == null) {
+                openStream(peerChannels.builderForReplication(master.host(), master.port()));
             }
         }
 
         private void openStream(NettyChannelBuilder builder) {
-            requests = (ClientCallStreamObserver<ReplicaMessage>)
-                    open(builder).stream(new Receiver<>(GrpcLink.this::received));
-            requests.onNext(Objects.requireNonNull(hello));
+            requestStream = (ClientCallStreamObserver<ReplicaMessage>)
+                    openChannel(builder).stream(new Receiver<>(GrpcLink.this::onMasterMessage));
+            requestStream.onNext(Objects.requireNonNull(hello));
         }
 
         private void onFailure(Throwable failure) {
@@ -317,16 +317,16 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             var reason =
                     (PeerErrors.isDenied(failure) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.describe(failure);
             if (PeerErrors.isNotRedpoll(failure)
-                    && receiver.isNamedByAddress()
+                    && receiver.isMasterSetByOperator()
                     && !data.state().isClusterEnabled()) {
                 receiver.disconnect();
-                onRedisServer.accept(GrpcLink.this);
-            } else if (requests == null && PeerErrors.isNotOffered(failure)) {
-                openStream(peers.builderForData(master.host(), master.port()));
+                onMasterNeedsPsync.accept(GrpcLink.this);
+            } else if (requestStream == null && PeerErrors.isNotOffered(failure)) {
+                openStream(peerChannels.builderForData(master.host(), master.port()));
             } else if (PeerErrors.isMisconfigured(failure)) {
-                receiver.retryLater(reason);
+                receiver.warnAndReconnectLater(reason);
             } else {
-                receiver.retry(reason);
+                receiver.warnAndReconnect(reason);
             }
         }
 
@@ -344,7 +344,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             }
 
             private boolean isCurrent() {
-                return current == Connections.this && !receiver.isStopped();
+                return currentConnections == Connections.this && !receiver.isStopped();
             }
 
             @Override

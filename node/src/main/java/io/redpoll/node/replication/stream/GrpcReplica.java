@@ -40,17 +40,17 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private final SingleThreadEventLoop loop;
     private final Supplier<@Nullable ReplicationChain> upstream;
     private final Feed feed;
-    private final Thread thread;
+    private final Thread syncThread;
     private final Outbox publications;
-    private final AtomicBoolean hasWarned = new AtomicBoolean();
-    private final Runnable sendDue = this::sendDue;
-    private final Runnable endTurn = this::endTurn;
+    private final AtomicBoolean hasWarnedOfLostMessages = new AtomicBoolean();
+    private final Runnable sendPendingTask = this::sendPending;
+    private final Runnable afterLoopIterationTask = this::afterLoopIteration;
 
-    /// Whether [#sendDue()] runs in this or the next turn of the event loop, or has run in this one.
-    private final AtomicBoolean isScheduled = new AtomicBoolean();
+    /// Whether [#sendPending()] runs in this or the next turn of the event loop, or has run in this one.
+    private final AtomicBoolean isSendScheduled = new AtomicBoolean();
 
-    /// Whether [#wake()] was called since [#sendDue()] last began.
-    private volatile boolean isWoken;
+    /// Whether [#wake()] was called since [#sendPending()] last began.
+    private volatile boolean isWakeRequested;
 
     private volatile Stage stage = Stage.WAIT_BGSAVE;
 
@@ -58,7 +58,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private volatile boolean isStreaming;
 
     /// When [#wakePeriodically()] should run next.
-    private volatile long dueAtNs;
+    private volatile long nextWakeAtNs;
 
     private volatile @Nullable Future<?> nextWake;
     private volatile boolean isClosed;
@@ -83,11 +83,12 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         this.replicaStream = replicaStream;
         this.loop = loop;
         this.upstream = upstream;
-        this.dueAtNs = data.time().nowNs();
+        this.nextWakeAtNs = data.monotonicClock().nowNs();
         this.publications = new Outbox(replicas.droppedMessages());
-        var limits = new Feed.Limits(replicas.partBytes(), HEARTBEAT_NS);
-        this.feed = new Feed(new Source(), this, data.journal(), replicas.quorum(), term, hello, limits, data.time());
-        this.thread = Thread.ofPlatform()
+        var limits = new Feed.Limits(replicas.messageBytesMax(), HEARTBEAT_NS);
+        this.feed = new Feed(
+                new Source(), this, data.journal(), replicas.quorum(), term, hello, limits, data.monotonicClock());
+        this.syncThread = Thread.ofPlatform()
                 .name("feed " + host + ":" + hello.getPort())
                 .daemon()
                 .unstarted(this::synchronize);
@@ -98,7 +99,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     /// @param timeoutSeconds `repl-timeout`
     public void start(int timeoutSeconds) {
         timeoutNs = TimeUnit.SECONDS.toNanos(timeoutSeconds);
-        thread.start();
+        syncThread.start();
     }
 
     Feed feed() {
@@ -143,13 +144,13 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     @Override
-    public long received() {
-        return progress().received();
+    public long receivedPosition() {
+        return progress().receivedPosition();
     }
 
     @Override
-    public long durable() {
-        return progress().durable();
+    public long durablePosition() {
+        return progress().durablePosition();
     }
 
     @Override
@@ -158,13 +159,13 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     @Override
-    public void end(String reason) {
-        feed.end(reason);
+    public void disconnect(String reason) {
+        feed.disconnect(reason);
     }
 
-    public void acknowledged(Ack ack) {
-        feed.acknowledged(ack);
-        replicas.acknowledged();
+    public void onAck(Ack ack) {
+        feed.onAck(ack);
+        replicas.notifyAckListeners();
     }
 
     /// Queues a published message for the replica. Its order relative to the journal is not defined. Never blocks;
@@ -175,7 +176,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         }
         if (publications.offer(publication)) {
             wake();
-        } else if (hasWarned.compareAndSet(false, true)) {
+        } else if (hasWarnedOfLostMessages.compareAndSet(false, true)) {
             LOG.log(Level.WARNING, "Pub/sub messages for {0} were lost: it reads them too slowly", name());
         }
     }
@@ -192,12 +193,12 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     @Override
     public void wake() {
-        isWoken = true;
+        isWakeRequested = true;
         if (!isStreaming) {
-            LockSupport.unpark(thread);
-        } else if (isScheduled.compareAndSet(false, true)) {
+            LockSupport.unpark(syncThread);
+        } else if (isSendScheduled.compareAndSet(false, true)) {
             try {
-                loop.execute(sendDue);
+                loop.execute(sendPendingTask);
             } catch (RejectedExecutionException stopped) {
                 close();
             }
@@ -207,14 +208,14 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private void synchronize() {
         try {
             loop.execute(this::wakePeriodically);
-            if (!resume()) {
+            if (!tryPartialSync()) {
                 new SnapshotSender(data, feed, this, timeoutNs).run(() -> {
                     replicas.countFullSync();
                     stage = Stage.SEND_BULK;
                 });
             }
         } catch (InterruptedException | RuntimeException e) {
-            failed(e);
+            onFailure(e);
         } finally {
             if (feed.isOnline()) {
                 stage = Stage.ONLINE;
@@ -226,8 +227,8 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         }
     }
 
-    private boolean resume() {
-        long position = feed.resume();
+    private boolean tryPartialSync() {
+        long position = feed.tryPartialSync();
         if (position >= 0) {
             replicas.countPartialSync();
             LOG.log(Level.INFO, "Partial resynchronization of {0} from position {1}, {2} bytes behind", new Object[] {
@@ -237,14 +238,14 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         return position >= 0;
     }
 
-    private void failed(Exception failure) {
+    private void onFailure(Exception failure) {
         if (failure instanceof InterruptedException
                 || failure instanceof RejectedExecutionException
                 || failure instanceof StatusRuntimeException) {
-            end("the connection was lost");
+            disconnect("the connection was lost");
         } else {
             LOG.log(Level.SEVERE, "Replication to " + name() + " failed", failure);
-            end("an internal error of the master");
+            disconnect("an internal error of the master");
         }
     }
 
@@ -252,9 +253,9 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private void wakePeriodically() {
         if (!isClosed) {
             wake();
-            long leftNs = isStreaming ? feed.untilHeartbeatNs() : 0;
+            long leftNs = isStreaming ? feed.timeUntilHeartbeatNs() : 0;
             long delayNs = leftNs > 0 ? leftNs : HEARTBEAT_NS;
-            dueAtNs = data.time().nowNs() + delayNs;
+            nextWakeAtNs = data.monotonicClock().nowNs() + delayNs;
             nextWake = loop.schedule(this::wakePeriodically, delayNs, TimeUnit.NANOSECONDS);
         }
         if (isClosed) {
@@ -271,25 +272,25 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     /// For how long a command has kept the event loop from looking at this stream; not positive if it has not.
-    public long stalledNs() {
-        return data.time().nowNs() - dueAtNs;
+    public long eventLoopStallNs() {
+        return data.monotonicClock().nowNs() - nextWakeAtNs;
     }
 
-    private void sendDue() {
-        isWoken = false;
-        if (feed.isOver()) {
+    private void sendPending() {
+        isWakeRequested = false;
+        if (feed.hasEnded()) {
             close(); // `isScheduled` stays set, so this does not run again
             return;
         }
         try {
             if (replicaStream.isReady()) {
                 sendPublications();
-                feed.sendDue();
+                feed.sendRecordsOrHeartbeat();
             }
         } catch (RuntimeException e) {
-            failed(e);
+            onFailure(e);
         }
-        loop.executeAfterEventLoopIteration(endTurn);
+        loop.executeAfterEventLoopIteration(afterLoopIterationTask);
     }
 
     /// The replica does not acknowledge these messages, so they do not postpone the next heartbeat.
@@ -297,7 +298,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         for (int count = 0; count < PUBLICATIONS_PER_TURN_MAX && replicaStream.isReady(); count++) {
             var next = publications.poll();
             if (next == null) {
-                hasWarned.set(false);
+                hasWarnedOfLostMessages.set(false);
                 return;
             }
             replicaStream.onNext(MasterMessage.newBuilder().setPublication(next).build());
@@ -305,10 +306,10 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         wake();
     }
 
-    /// Allows the next [#sendDue()] only now, so that the event loop reads its sockets in between.
-    private void endTurn() {
-        isScheduled.set(false);
-        if (isWoken || !feed.sleep()) {
+    /// Allows the next [#sendPending()] only now, so that the event loop reads its sockets in between.
+    private void afterLoopIteration() {
+        isSendScheduled.set(false);
+        if (isWakeRequested || !feed.trySleepUntilAppend()) {
             wake();
         }
     }
@@ -332,7 +333,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private final class Source implements Feed.Node {
         @Override
         public long keys() {
-            return data.keys();
+            return data.keyCount();
         }
 
         @Override

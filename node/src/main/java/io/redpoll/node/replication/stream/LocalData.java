@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 
 /// This node's copy of the shard: the keyspace, its journal, and the classes that save both to disk.
 ///
-/// @param time for timeouts that concern other nodes
+/// @param monotonicClock for timeouts that concern other nodes
 public record LocalData(
         ServingState state,
         Keyspace keyspace,
@@ -43,14 +43,14 @@ public record LocalData(
         Recovery recovery,
         Rewriter rewriter,
         Saver saver,
-        MonotonicClock time) {
-    Applier applier(Keyspace keyspace) {
+        MonotonicClock monotonicClock) {
+    Applier newApplier(Keyspace keyspace) {
         return appliers.forJournal(keyspace);
     }
 
     /// The position up to which this node has the journal.
     public Position position() {
-        return EpochTables.position(journal());
+        return EpochTables.endPosition(journal());
     }
 
     /// See [EpochTables#endOfWrites].
@@ -58,7 +58,7 @@ public record LocalData(
         return EpochTables.endOfWrites(journal().epochs(), journal().end());
     }
 
-    public long keys() {
+    public long keyCount() {
         long keys = 0;
         for (int database = 0; database < keyspace().databaseCount(); database++) {
             keys += keyspace().size(database);
@@ -67,15 +67,15 @@ public record LocalData(
     }
 
     /// Waits for all writes that began before a restriction, such as a pause, was set.
-    public void awaitWrites() {
-        awaitWrites(() -> false);
+    public void awaitRunningWrites() {
+        awaitRunningWrites(() -> false);
     }
 
-    /// Like [#awaitWrites()].
+    /// Like [#awaitRunningWrites()].
     ///
     /// @param isCancelled asked repeatedly while a slow command runs
     /// @return false if the wait was cancelled
-    public boolean awaitWrites(BooleanSupplier isCancelled) {
+    public boolean awaitRunningWrites(BooleanSupplier isCancelled) {
         if (!keyspace().locks().awaitAllCurrentHolders(isCancelled)) {
             return false;
         }

@@ -15,16 +15,16 @@ public interface MasterLink {
 
     Master master();
 
-    FeedReceiver.Link link();
+    FeedReceiver.Link linkState();
 
     /// Whether the link already goes to this master, so that nothing has to change.
-    default boolean suits(Master target) {
-        return master().isAt(target) && (!target.mayReplace() || mayReplace());
+    default boolean isReusableFor(Master target) {
+        return master().hasSameAddress(target) && (!target.mayReplaceData() || mayReplaceLocalData());
     }
 
     /// The source of the journal that this node passes on to its own replicas; null while it receives none.
     @Nullable
-    ReplicationChain upstream();
+    ReplicationChain upstreamChain();
 
     /// Whether this node has a complete copy of the master's data as of some moment, however long ago.
     boolean isCaughtUp();
@@ -34,13 +34,13 @@ public interface MasterLink {
 
     /// Whether the master's data may replace the data here, whatever that is. Never true once this node has received
     /// the master's data.
-    boolean mayReplace();
+    boolean mayReplaceLocalData();
 
     /// Whether the master's data is here, and would be here after a restart as well.
-    boolean hasReplaced();
+    boolean isReplacedDataDurable();
 
     /// Called when the master's data has arrived. From now on, this master may no longer replace newer data here.
-    void replaced();
+    void onDataReplaced();
 
     long heardAtNs();
 
@@ -51,13 +51,13 @@ public interface MasterLink {
     String linkError();
 
     /// Bytes of a snapshot received so far.
-    long syncBytes();
+    long syncReceivedBytes();
 
     /// Called by the thread of the append-only file when more of it is on disk.
     default void onDurable() {}
 
     /// The master's replication offset up to which this node has its writes.
-    default long offset(Journal journal) {
+    default long replicationOffset(Journal journal) {
         return journal.end();
     }
 }

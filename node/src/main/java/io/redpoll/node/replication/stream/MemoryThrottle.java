@@ -10,15 +10,15 @@ public final class MemoryThrottle {
     /// 5 MB per second. Small messages are hardly delayed, so acknowledgements stay in time.
     private static final long DELAY_NS_PER_BYTE = 200;
 
-    private static final long STEP_NS = TimeUnit.MILLISECONDS.toNanos(1);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
     private static final long DELAY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(250);
 
     /// The sum of all delays until there is room again.
-    private static final long TOTAL_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long TOTAL_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     private final MemoryCeiling ceiling;
     private final MonotonicClock clock;
-    private long totalNs;
+    private long totalDelayNs;
 
     public MemoryThrottle(MemoryCeiling ceiling, MonotonicClock clock) {
         this.ceiling = ceiling;
@@ -26,18 +26,18 @@ public final class MemoryThrottle {
     }
 
     /// Called before this many bytes of memory are filled. The caller holds no lock.
-    public void await(long bytes) {
+    public void awaitRoom(long bytes) {
         long leftNs = Math.min(bytes * DELAY_NS_PER_BYTE, DELAY_NS_MAX);
         while (ceiling.isNearCeiling() || !ceiling.hasRoom(bytes)) {
-            if (leftNs <= 0 || totalNs >= TOTAL_NS_MAX) {
+            if (leftNs <= 0 || totalDelayNs >= TOTAL_DELAY_NS_MAX) {
                 return;
             }
             long beganNs = clock.nowNs();
-            clock.parkNs(this, Math.min(leftNs, STEP_NS));
+            clock.parkNs(this, Math.min(leftNs, POLL_INTERVAL_NS));
             long waitedNs = clock.nowNs() - beganNs;
             leftNs -= waitedNs;
-            totalNs += waitedNs;
+            totalDelayNs += waitedNs;
         }
-        totalNs = 0;
+        totalDelayNs = 0;
     }
 }

@@ -22,34 +22,34 @@ public final class ReassemblyBuffer implements AutoCloseable {
             BufferTooLongException.BYTES_MAX,
             MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 3);
 
-    private static final int KEPT_BYTES = 1 << 20;
+    private static final int RETAINED_CAPACITY_BYTES = 1 << 20;
 
-    private final ForcedReservation copies = new ForcedReservation(MemoryCeiling.PROCESS);
+    private final ForcedReservation reservationForCopies = new ForcedReservation(MemoryCeiling.PROCESS);
     private ByteBuf buffer = allocate();
 
     private static ByteBuf allocate() {
-        return UnpooledByteBufAllocator.DEFAULT.directBuffer(KEPT_BYTES);
+        return UnpooledByteBufAllocator.DEFAULT.directBuffer(RETAINED_CAPACITY_BYTES);
     }
 
     /// @throws IllegalStateException if all parts together are larger than any record
     void add(ByteString part) {
-        part.copyTo(room(part.size()));
+        part.copyTo(extendBy(part.size()));
     }
 
     /// Like [#add(ByteString)], with the first bytes of an array.
     public void add(byte[] part, int length) {
-        room(length).put(part, 0, length);
+        extendBy(length).put(part, 0, length);
     }
 
     /// Makes room for the next part, and adds its length to the size.
-    private ByteBuffer room(int length) {
+    private ByteBuffer extendBy(int length) {
         int size = size();
         if (length > BYTES_MAX - size) {
             throw new IllegalStateException(
                     "a record or command of more than %d bytes, the largest possible".formatted(BYTES_MAX));
         }
-        if (size > KEPT_BYTES) {
-            copies.growTo(2L * size); // in the journal and in the data
+        if (size > RETAINED_CAPACITY_BYTES) {
+            reservationForCopies.growTo(2L * size); // in the journal and in the data
             LoadLimit.requireReplicaRoom(size); // it is copied when the buffer grows, and when it is applied
         }
         buffer = GrowingBuffers.makeRoom(buffer, length);
@@ -67,15 +67,15 @@ public final class ReassemblyBuffer implements AutoCloseable {
     }
 
     /// Removes the first `bytes` bytes, and moves the rest to the start.
-    public void drop(int bytes) {
+    public void discardFirst(int bytes) {
         int left = size() - bytes;
         if (left == 0) {
             clear();
         } else if (bytes > 0) {
-            copies.close();
+            reservationForCopies.close();
             Memory.move(address() + bytes, address(), left);
             buffer.writerIndex(left);
-            if (left <= KEPT_BYTES && buffer.capacity() > 4 * KEPT_BYTES) {
+            if (left <= RETAINED_CAPACITY_BYTES && buffer.capacity() > 4 * RETAINED_CAPACITY_BYTES) {
                 var large = buffer;
                 buffer = allocate().writeBytes(large);
                 large.release();
@@ -84,8 +84,8 @@ public final class ReassemblyBuffer implements AutoCloseable {
     }
 
     public void clear() {
-        copies.close();
-        if (buffer.capacity() > KEPT_BYTES) {
+        reservationForCopies.close();
+        if (buffer.capacity() > RETAINED_CAPACITY_BYTES) {
             buffer.release();
             buffer = allocate();
         }
@@ -94,7 +94,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
 
     @Override
     public void close() {
-        copies.close();
+        reservationForCopies.close();
         buffer.release();
     }
 }

@@ -13,25 +13,25 @@ import io.redpoll.proto.resp.RespReader;
 /// the node does not start if they are anything but known writes. Used by one thread.
 final class RecordCheck {
 
-    private final int databases;
+    private final int databaseCount;
     private final CommandFinder finder;
     private final RespReader reader = new RespReader(RespLimits.MASTER);
     private final Requests requests = new Requests();
-    private final Slice word = new Slice();
+    private final Slice argumentSlice = new Slice();
 
-    RecordCheck(CommandTable table, int databases) {
-        this.databases = databases;
+    RecordCheck(CommandTable table, int databaseCount) {
+        this.databaseCount = databaseCount;
         this.finder = new CommandFinder(table, true);
     }
 
-    /// @param frame the address of a complete frame with commands
+    /// @param frameAddress the address of a complete frame with commands
     /// @throws IllegalStateException if the record is refused
-    void check(long frame) {
-        requireDatabase(Frame.db(frame));
-        boolean isTransaction = (Frame.flags(frame) & Frame.FLAG_TRANSACTION) != 0;
-        long end = Frame.payloadAddress(frame) + Frame.payloadLength(frame);
+    void check(long frameAddress) {
+        requireDatabase(Frame.db(frameAddress));
+        boolean isTransaction = (Frame.flags(frameAddress) & Frame.FLAG_TRANSACTION) != 0;
+        long end = Frame.payloadAddress(frameAddress) + Frame.payloadLength(frameAddress);
         try {
-            for (long at = Frame.payloadAddress(frame); at < end; at = requests.endAddress(0)) {
+            for (long at = Frame.payloadAddress(frameAddress); at < end; at = requests.endAddress(0)) {
                 requests.clear();
                 long next = reader.read(at, end, requests, 1);
                 if (requests.count() == 0
@@ -67,13 +67,13 @@ final class RecordCheck {
     }
 
     private Slice argument(int index) {
-        return word.point(requests.address(0, index), requests.length(0, index));
+        return argumentSlice.point(requests.address(0, index), requests.length(0, index));
     }
 
     private void requireDatabase(long database) {
-        if (database >= databases) {
+        if (database >= databaseCount) {
             throw new IllegalStateException(
-                    "it uses database %d, and there are %d here (databases)".formatted(database, databases));
+                    "it uses database %d, and there are %d here (databases)".formatted(database, databaseCount));
         }
     }
 }

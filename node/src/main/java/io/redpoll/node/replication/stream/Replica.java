@@ -11,7 +11,7 @@ public interface Replica {
         SEND_BULK,
         ONLINE;
 
-        public String word() {
+        public String infoName() {
             return Ascii.toLowerCase(name());
         }
     }
@@ -27,13 +27,13 @@ public interface Replica {
     boolean isOnline();
 
     /// The journal position up to which it has acknowledged all records.
-    long received();
+    long receivedPosition();
 
     /// The journal position up to which it has all records on disk.
-    long durable();
+    long durablePosition();
 
     long heardAtNs();
 
     /// Disconnects it soon. If called several times, the first reason is logged.
-    void end(String reason);
+    void disconnect(String reason);
 }

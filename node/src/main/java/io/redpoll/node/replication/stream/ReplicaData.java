@@ -17,40 +17,41 @@ import org.jspecify.annotations.Nullable;
 
 /// Changes this node's data as a [FeedReceiver] decides. Used by the event loop of one [GrpcLink].
 public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
-    private static final long CONGESTED_NS = 1_000_000;
+    private static final long DISK_CONGESTION_POLL_NS = 1_000_000;
     private static final long PERMIT_WAIT_MS = 200;
 
     private final LocalData data;
-    private final DataLossPolicy dataLoss;
+    private final DataLossPolicy dataLossPolicy;
     private final Consumer<Publication> onPublished;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
     private final MemoryThrottle throttle;
-    private final RecordCheck records;
+    private final RecordCheck recordCheck;
     private @Nullable Applier applier;
 
     /// When the last broadcast has ended, and how long it has taken.
-    private long broadcastEndNs;
+    private long invalidationEndedAtNs;
 
-    private long broadcastNs;
+    private long invalidationDurationNs;
     private volatile boolean isCancelled;
 
     /// @param onPublished receives the messages that are published on the master
-    public ReplicaData(LocalData data, DataLossPolicy dataLoss, Consumer<Publication> onPublished) {
+    public ReplicaData(LocalData data, DataLossPolicy dataLossPolicy, Consumer<Publication> onPublished) {
         this.data = data;
-        this.dataLoss = dataLoss;
+        this.dataLossPolicy = dataLossPolicy;
         this.onPublished = onPublished;
-        this.records = new RecordCheck(data.commands().get(), data.keyspace().databaseCount());
-        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.time());
+        this.recordCheck =
+                new RecordCheck(data.commands().get(), data.keyspace().databaseCount());
+        this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
     }
 
     /// Ends all waits soon. Called by any thread.
-    void cancel() {
+    void cancelWaits() {
         isCancelled = true;
     }
 
     @Override
     public long keys() {
-        return data.keys();
+        return data.keyCount();
     }
 
     @Override
@@ -65,12 +66,12 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public boolean allowsReplacement(Master master, String loss) throws IOException, InterruptedException {
-        return dataLoss.allowsReplacement(master, loss, () -> isCancelled);
+        return dataLossPolicy.tryAllowReplacement(master, loss, () -> isCancelled);
     }
 
     @Override
     public boolean savesUnrelatedData(Master master) throws InterruptedException {
-        return dataLoss.savesUnrelatedData(master, () -> isCancelled);
+        return dataLossPolicy.backUpUnrelatedData(master, () -> isCancelled);
     }
 
     @Override
@@ -108,11 +109,11 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         long offset = frames.getOffset() - buffer.size();
         buffer.add(frames.getBytes());
         if (frames.getMore()) {
-            throttle.await(frames.getBytes().size());
+            throttle.awaitRoom(frames.getBytes().size());
             return;
         }
-        check(buffer.address(), buffer.size());
-        throttle.await(2L * buffer.size()); // for the journal and for the data
+        checkFrames(buffer.address(), buffer.size());
+        throttle.awaitRoom(2L * buffer.size()); // for the journal and for the data
         LoadLimit.requireReplicaRoom(2L * buffer.size());
         data.journal().requireEndsAt(offset);
         applyAndAppend(offset);
@@ -126,7 +127,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         limit.beginReplication();
         boolean mayKeep = MemoryCeiling.LIMIT_BYTES == 0;
         try {
-            apply(buffer.address(), buffer.size());
+            applyFrames(buffer.address(), buffer.size());
             mayKeep = true;
         } finally {
             limit.endReplication();
@@ -142,12 +143,12 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     /// Keeps records out of the journal with which the append-only file could not be loaded.
-    private void check(long address, int length) {
+    private void checkFrames(long address, int length) {
         Frame.requireWholeFrames(address, length);
         try {
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
                 if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
-                    records.check(frame);
+                    recordCheck.check(frame);
                 }
             }
         } catch (IllegalStateException e) {
@@ -156,10 +157,10 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         }
     }
 
-    private void apply(long address, int length) {
+    private void applyFrames(long address, int length) {
         try {
             if (applier == null) {
-                applier = data.applier(data.keyspace());
+                applier = data.newApplier(data.keyspace());
                 applier.deferInvalidations();
             }
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
@@ -178,17 +179,17 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     /// thread's time.
     ///
     /// @return false if they wait for a later call
-    boolean tryBroadcast() {
+    boolean trySendInvalidations() {
         if (applier == null || !applier.hasPendingInvalidations()) {
             return true;
         }
-        long beganNs = data.time().nowNs();
-        if (broadcastNs > 0 && beganNs - broadcastEndNs < broadcastNs) {
+        long beganNs = data.monotonicClock().nowNs();
+        if (invalidationDurationNs > 0 && beganNs - invalidationEndedAtNs < invalidationDurationNs) {
             return false;
         }
         applier.sendInvalidations();
-        broadcastEndNs = data.time().nowNs();
-        broadcastNs = broadcastEndNs - beganNs;
+        invalidationEndedAtNs = data.monotonicClock().nowNs();
+        invalidationDurationNs = invalidationEndedAtNs - beganNs;
         return true;
     }
 
@@ -207,14 +208,14 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     @Override
     public void awaitDisk() {
         while (data.journal().file().isCongested() && !isCancelled && !isDiskFull()) {
-            data.time().parkNs(this, CONGESTED_NS);
+            data.monotonicClock().parkNs(this, DISK_CONGESTION_POLL_NS);
         }
     }
 
     @Override
     public void linked() {
-        dataLoss.reset();
-        data.state().lift(ServingState.STALE);
+        dataLossPolicy.reset();
+        data.state().liftRestrictions(ServingState.STALE);
     }
 
     @Override

@@ -16,14 +16,14 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
     private static final int BATCH_BYTES = 256 << 10;
     private static final long PERMIT_WAIT_MS = 100;
-    private static final long CHECK_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// Returns when the feed is online or has ended.
     ///
     /// @param onBegin run when no other snapshot is in the way
     void run(Runnable onBegin) throws InterruptedException {
         while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
-            if (feed.isOver()) {
+            if (feed.hasEnded()) {
                 return;
             }
             if (replica.isReady()) {
@@ -32,25 +32,25 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         }
         try (var encoder = data.recovery().newRespEncoder()) {
             onBegin.run();
-            send(encoder);
+            takeAndSendSnapshot(encoder);
         } catch (UncheckedIOException e) {
-            feed.end("the master has no room for the snapshot");
+            feed.disconnect("the master has no room for the snapshot");
         } finally {
             data.snapshots().release();
         }
     }
 
-    private void send(RespSnapshotEncoder encoder) {
-        long beganNs = data.time().nowNs();
+    private void takeAndSendSnapshot(RespSnapshotEncoder encoder) {
+        long beganNs = data.monotonicClock().nowNs();
         var snapshot = data.snapshots().begin(encoder, () -> {
-            feed.markSnapshot();
+            feed.markSnapshotPosition();
             encoder.libraries(data.recovery().libraries().texts());
         });
         long start = feed.beginSnapshot();
-        boolean isComplete = snapshot.run(() -> drain(snapshot, encoder, BATCH_BYTES));
-        drain(snapshot, encoder, 1);
-        if (!isComplete || encoder.isOverrun() || feed.isOver()) {
-            feed.end("the snapshot was cancelled");
+        boolean isComplete = snapshot.run(() -> sendBufferedBytes(snapshot, encoder, BATCH_BYTES));
+        sendBufferedBytes(snapshot, encoder, 1);
+        if (!isComplete || encoder.isOverrun() || feed.hasEnded()) {
+            feed.disconnect("the snapshot was cancelled");
             return;
         }
         feed.endSnapshot();
@@ -58,48 +58,49 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
             replica.name(),
             Long.toString(encoder.records()),
             Long.toString(start),
-            Long.toString(TimeUnit.NANOSECONDS.toMillis(data.time().nowNs() - beganNs))
+            Long.toString(TimeUnit.NANOSECONDS.toMillis(data.monotonicClock().nowNs() - beganNs))
         });
     }
 
     /// Sends the collected bytes, if there are enough for a message. No lock is held, because this may wait for the
     /// replica.
-    private void drain(Snapshot snapshot, RespSnapshotEncoder encoder, int bytesMin) {
-        while (awaitRoom(snapshot, encoder) && encoder.size() >= bytesMin) {
+    private void sendBufferedBytes(Snapshot snapshot, RespSnapshotEncoder encoder, int bytesMin) {
+        while (awaitWritable(snapshot, encoder) && encoder.size() >= bytesMin) {
             var piece = encoder.take();
             if (piece == null) {
                 return;
             }
             try {
-                for (int at = 0; at < piece.readableBytes() && awaitRoom(snapshot, encoder); ) {
-                    at += feed.sendSnapshot(piece.memoryAddress() + at, piece.readableBytes() - at);
+                for (int at = 0; at < piece.readableBytes() && awaitWritable(snapshot, encoder); ) {
+                    at += feed.sendSnapshotChunk(piece.memoryAddress() + at, piece.readableBytes() - at);
                 }
             } finally {
                 piece.release();
             }
         }
-        if (feed.isOver()) {
+        if (feed.hasEnded()) {
             snapshot.cancel();
         }
     }
 
     /// Waits until gRPC accepts more. Returns false if the feed has ended.
-    private boolean awaitRoom(Snapshot snapshot, RespSnapshotEncoder encoder) {
-        long beganNs = data.time().nowNs();
-        while (!feed.isOver()) {
+    private boolean awaitWritable(Snapshot snapshot, RespSnapshotEncoder encoder) {
+        long beganNs = data.monotonicClock().nowNs();
+        while (!feed.hasEnded()) {
             if (encoder.isOverrun()) {
-                feed.end("the replica takes the snapshot too slowly");
+                feed.disconnect("the replica takes the snapshot too slowly");
             } else if (snapshot.isCancelled()) {
-                feed.end("the snapshot was cancelled");
+                feed.disconnect("the snapshot was cancelled");
             } else if (replica.isReady()) {
                 return true;
-            } else if (replica.stalledNs() > CHECK_NS && data.snapshots().isAwaited()) {
+            } else if (replica.eventLoopStallNs() > CHECK_INTERVAL_NS
+                    && data.snapshots().isAwaited()) {
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
-                feed.end("a command needs a snapshot of its own");
-            } else if (data.time().nowNs() - beganNs > timeoutNs) {
-                feed.end("the replica has not read the snapshot within repl-timeout");
+                feed.disconnect("a command needs a snapshot of its own");
+            } else if (data.monotonicClock().nowNs() - beganNs > timeoutNs) {
+                feed.disconnect("the replica has not read the snapshot within repl-timeout");
             } else {
-                data.time().parkNs(this, CHECK_NS);
+                data.monotonicClock().parkNs(this, CHECK_INTERVAL_NS);
             }
         }
         return false;

@@ -93,7 +93,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void dataAndWritesArrive() throws IOException {
+    void replicaGetsExistingDataAndLaterWrites() throws IOException {
         var redis = redis("--repl-diskless-sync", "no");
         AllKinds.fill(redis);
         var ours = replicaOf(redis);
@@ -120,7 +120,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void dataArrivesWithoutAFileOnTheMaster() throws IOException {
+    void replicaSyncsFromADisklessMaster() throws IOException {
         var redis = redis("--repl-diskless-sync", "yes");
         AllKinds.fill(redis);
         awaitSame(redis, replicaOf(redis));

@@ -23,7 +23,7 @@ class RedisStreamTest {
     private RespClient ours;
 
     @BeforeEach
-    void follow() throws IOException {
+    void startReplicaOfFakeRedis() throws IOException {
         master = new FakeRedis();
         node = TestServers.start("--replicaof", "127.0.0.1 " + master.port());
         ours = new RespClient(node.port());

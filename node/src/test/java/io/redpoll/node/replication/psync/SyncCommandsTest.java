@@ -209,7 +209,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void recordLargerThanAPieceArrivesWhole() throws IOException {
+    void recordLargerThanOneStreamBufferArrivesIntact() throws IOException {
         var node = node();
         var peer = peer(node);
         var replica = replica(node).sync();
@@ -384,7 +384,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void replicaThatWantsAReplyIsDisconnected() throws IOException {
+    void replicaThatSendsACommandWithAReplyIsDisconnected() throws IOException {
         var replica = replica(node()).sync();
         replica.send("");
         replica.send("SYNC");
@@ -394,7 +394,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void repliesBeforeTheStreamArriveBeforeIt() throws IOException {
+    void earlierRepliesArriveBeforeTheStream() throws IOException {
         var replica = replica(node());
         replica.send("REPLCONF capa eof\r\nPSYNC ? -1");
         assertEquals("+OK", replica.ask(""));
@@ -473,7 +473,7 @@ class SyncCommandsTest {
     }
 
     @Test
-    void syncIsRefusedBehindALongReply() throws IOException {
+    void syncIsRefusedWhileALongReplyIsPending() throws IOException {
         var node = node();
         var other = peer(node);
         try (var client = new TestClient(node.port())) {

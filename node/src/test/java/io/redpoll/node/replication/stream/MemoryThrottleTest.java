@@ -40,7 +40,7 @@ class MemoryThrottleTest {
         nowNs += TimeUnit.SECONDS.toNanos(1);
         long beganNs = nowNs;
         for (int i = 0; i < 1_000; i++) {
-            throttle.await(100_000);
+            throttle.awaitRoom(100_000);
         }
         return TimeUnit.NANOSECONDS.toMillis(nowNs - beganNs);
     }
