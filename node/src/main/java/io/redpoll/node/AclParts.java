@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// The parts that apply changes of users: to this node's clients, to other nodes that call it, and in the cluster.
 final class AclParts {
     final PeerRights peerRights;
-    final UserChanges changes;
+    final UserChanges userChanges;
     private final UserAccounts accounts;
     private final @Nullable ClusterParts cluster;
 
@@ -24,10 +24,10 @@ final class AclParts {
                 accounts.users(),
                 core.commands());
         accounts.users().onChange(peers.server::enforceChangedRights);
-        changes = accounts.changes(
+        userChanges = accounts.changes(
                 clients.sessions,
                 clients.channels,
-                cluster == null ? UserChanges.Cluster.NONE : cluster.users(peerRights));
+                cluster == null ? UserChanges.Cluster.NONE : cluster.userChangePublisher(peerRights));
     }
 
     /// Loads the configured users, whose rules name commands. In a cluster, also follows the users in the cluster
@@ -37,11 +37,11 @@ final class AclParts {
     void loadUsers(CommandTable commands, Path stateDirectory) throws IOException {
         accounts.load(commands);
         if (cluster != null) {
-            var control = cluster.control();
-            accounts.joinCluster(changes, control.savedMap().getUsers(), stateDirectory, commands);
-            control.setUsersValidator(next -> changes.canLoad(next, commands));
+            var control = cluster.controlLink();
+            accounts.joinCluster(userChanges, control.savedMap().getUsers(), stateDirectory, commands);
+            control.setUsersValidator(next -> userChanges.canLoad(next, commands));
             control.addMapListener(
-                    map -> changes.applyClusterUsers(map.clusterMap().getUsers(), commands));
+                    map -> userChanges.applyClusterUsers(map.clusterMap().getUsers(), commands));
         }
     }
 }

@@ -51,12 +51,12 @@ final class ClusterParts implements AutoCloseable {
     private final Config config;
     private final Keyspace keyspace;
     private final Counters counters;
-    private final ControlLink control;
+    private final ControlLink controlLink;
     private final ClusterMeetService meetService;
-    private final ReturningSlotGuard returningSlots;
-    private final FailoverReadiness readiness;
+    private final ReturningSlotGuard returningSlotGuard;
+    private final FailoverReadiness failoverReadiness;
     private final SlotOwnership slotOwnership;
-    private final StaleKeyCleaner staleKeys;
+    private final StaleKeyCleaner staleKeyCleaner;
     private final SlotReceiver slotReceiver;
     private final SlotMigrations slotMigrations;
     private final SlotImports slotImports;
@@ -81,27 +81,27 @@ final class ClusterParts implements AutoCloseable {
         var clock = core.clock();
         var peers = peerParts.channels;
         var member = replication.member;
-        control = new ControlLink(
-                state, replication.announced, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
+        controlLink = new ControlLink(
+                state, replication.announcedNode, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
         var sentinels = new SentinelHosting(
-                control, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
+                controlLink, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
         keyspace.retainSlots(slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
-        staleKeys = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
+        staleKeyCleaner = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
         slotReceiver = new SlotReceiver(
                 state,
                 keyspace,
                 journal,
                 dispatch.internalClients,
                 dispatch.flushCount::get,
-                staleKeys,
-                control::applyMapAndWait,
+                staleKeyCleaner,
+                controlLink::applyMapAndWait,
                 member::isCrashSafe);
-        returningSlots = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteStaleCopies);
+        returningSlotGuard = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteStaleCopies);
         var ownShard = new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.size(0) > 0);
-        meetService = new ClusterMeetService(state, control, sentinels, peers, returningSlots, ownShard);
-        readiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
+        meetService = new ClusterMeetService(state, controlLink, sentinels, peers, returningSlotGuard, ownShard);
+        failoverReadiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(
-                state, control, peers, returningSlots, keyspace, dispatch.keysInTransit::hasKeyInSlot, clock);
+                state, controlLink, peers, returningSlotGuard, keyspace, dispatch.keysInTransit::hasKeyInSlot, clock);
         slotMigrations = new SlotMigrations(
                 state,
                 keyspace,
@@ -110,27 +110,27 @@ final class ClusterParts implements AutoCloseable {
                 dispatch.pauses,
                 dispatch.longCommands,
                 dispatch.internalClients,
-                control,
+                controlLink,
                 peers,
                 clock,
                 () -> ClusterConfig.migrationPauseMsMax(config));
         slotImports = new SlotImports(state, peers, clock);
-        control.addMapListener(slotImports::onMapChanged);
+        controlLink.addMapListener(slotImports::onMapChanged);
         bus = new Bus(state::slotMap, peers);
         config.subscribe(
                 ExternalAccessConfig::of,
-                next -> control.updateAnnouncement(self -> NodeAnnouncement.withClientAddress(self, next)));
+                next -> controlLink.updateAnnouncement(self -> NodeAnnouncement.withClientAddress(self, next)));
         config.subscribe(
                 ClusterConfig::announcedTimeoutMs,
-                next -> control.updateAnnouncement(
+                next -> controlLink.updateAnnouncement(
                         self -> self.toBuilder().setNodeTimeoutMs(next).build()));
         config.subscribe(
                 ClusterConfig::availabilityZone,
-                next -> control.updateAnnouncement(
+                next -> controlLink.updateAnnouncement(
                         self -> self.toBuilder().setAvailabilityZone(next).build()));
         config.subscribe(
                 now -> ClusterConfig.of(now).announceHostname(),
-                next -> control.updateAnnouncement(
+                next -> controlLink.updateAnnouncement(
                         self -> self.toBuilder().setHostname(next).build()));
         state.configure(config.subscribe(ClusterDownConfig::of, next -> {
             state.configure(next);
@@ -142,16 +142,16 @@ final class ClusterParts implements AutoCloseable {
     }
 
     /// Passes each new cluster map to the parts that depend on the role or on the slots.
-    void followMap(ShardMember member, KeyWaits keyWaits, Channels channels) {
-        control.addMapListener(member::onMapChanged);
-        control.addMapListener(map -> keyWaits.redirectAll());
-        control.addMapListener(map -> channels.endSubscriptionsOfLostSlots(
+    void subscribeToMapChanges(ShardMember member, KeyWaits keyWaits, Channels channels) {
+        controlLink.addMapListener(member::onMapChanged);
+        controlLink.addMapListener(map -> keyWaits.redirectAll());
+        controlLink.addMapListener(map -> channels.endSubscriptionsOfLostSlots(
                 slot -> map.belongsToOwnShard(slot) || map.stateOf(slot).isImporting()));
-        control.addMapListener(map -> bus.onMapChanged());
+        controlLink.addMapListener(map -> bus.onMapChanged());
     }
 
     /// The services that other nodes call only in cluster mode.
-    List<BindableService> services(Channels channels) {
+    List<BindableService> createPeerServices(Channels channels) {
         return List.of(
                 new BusService(channels),
                 slotReceiver,
@@ -164,8 +164,8 @@ final class ClusterParts implements AutoCloseable {
                         () -> RebalanceConfig.of(config).mode()));
     }
 
-    ControlLink control() {
-        return control;
+    ControlLink controlLink() {
+        return controlLink;
     }
 
     ClusterMeetService meetService() {
@@ -176,8 +176,8 @@ final class ClusterParts implements AutoCloseable {
         return slotOwnership;
     }
 
-    StaleKeyCleaner staleKeys() {
-        return staleKeys;
+    StaleKeyCleaner staleKeyCleaner() {
+        return staleKeyCleaner;
     }
 
     SlotMigrations slotMigrations() {
@@ -190,15 +190,15 @@ final class ClusterParts implements AutoCloseable {
 
     /// Deletes the old copies of keys in slots that have moved to other shards.
     ///
-    /// @param otherKeys the error message to return if other keys remain
+    /// @param otherKeysError the error message to return if other keys remain
     /// @return null if the node is empty now, otherwise an error message
     @Nullable
-    String deleteOldCopies(String otherKeys) {
-        return returningSlots.deleteAllLocalCopies(otherKeys);
+    String deleteOldCopies(String otherKeysError) {
+        return returningSlotGuard.deleteAllLocalCopies(otherKeysError);
     }
 
     /// The commands that exist only in cluster mode.
-    List<Family> commands() {
+    List<Family> createCommandFamilies() {
         return List.of(
                 new SlotCommands(
                         state,
@@ -208,39 +208,39 @@ final class ClusterParts implements AutoCloseable {
                         () -> RebalanceConfig.of(config).isSlotStatsEnabled()),
                 new SlotMigrationCommands(state, slotMigrations),
                 new SlotImportCommands(state, slotImports, slotMigrations),
-                new TopologyCommands(state, control, meetService, returningSlots, readiness));
+                new TopologyCommands(state, controlLink, meetService, returningSlotGuard, failoverReadiness));
     }
 
     /// Sends changes of users to the other nodes.
-    UserChanges.Cluster users(PeerRights rights) {
+    UserChanges.Cluster userChangePublisher(PeerRights rights) {
         return new UserChanges.Cluster() {
             @Override
             public boolean isMember() {
-                return control.isInCluster();
+                return controlLink.isInCluster();
             }
 
             @Override
             public CompletableFuture<ProposalReply> propose(Proposal proposal) {
-                return control.propose(proposal);
+                return controlLink.propose(proposal);
             }
 
             @Override
-            public boolean admitsNodes(List<String> lines) {
+            public boolean wouldKeepNodeLogin(List<String> lines) {
                 return rights.wouldKeepNodeLogin(lines, ClusterConfig.peerLogin(config));
             }
         };
     }
 
-    /// Closes the connections. Tasks that are already on the map thread continue until [#stopThread()].
+    /// Closes the connections. Tasks that are already on the map thread continue until [#stopMapThread()].
     @Override
     public void close() {
         meetService.close();
         slotImports.close();
-        control.close();
+        controlLink.close();
         bus.close();
     }
 
-    void stopThread() {
+    void stopMapThread() {
         mapThread.shutdownNow();
     }
 }

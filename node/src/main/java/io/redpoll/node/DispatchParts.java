@@ -32,7 +32,7 @@ final class DispatchParts implements AutoCloseable {
     final KeysInTransit keysInTransit = new KeysInTransit();
     final AtomicLong flushCount = new AtomicLong();
     final AtomicBoolean scriptsMayDebug = new AtomicBoolean();
-    final CommandLogs logs;
+    final CommandLogs commandLogs;
     final Monitors monitors;
     final Pauses pauses;
     final LongCommands longCommands;
@@ -50,8 +50,8 @@ final class DispatchParts implements AutoCloseable {
                 core.clock(),
                 core.counters(),
                 observers.keyWaits,
-                observers.all,
-                clients.accounts.audit(),
+                observers.keyspaceObservers,
+                clients.accounts.auditLog(),
                 clients.limits::subscriberBytesMax);
     }
 
@@ -71,9 +71,9 @@ final class DispatchParts implements AutoCloseable {
         pauses = new Pauses(state, keyspace.locks(), keyWaits::resumeAll);
         longCommands = new LongCommands(state, pauses);
         keyspace.onLongLockHold(() -> longCommands.begin(false)::end);
-        logs = new CommandLogs(clock, audit);
+        commandLogs = new CommandLogs(clock, audit);
         monitors = new Monitors(clock, monitorOutputBytesMax);
-        evictions = new Evictions(state, keyspace, logs.latencyEvents);
+        evictions = new Evictions(state, keyspace, commandLogs.latencyEvents);
         dispatchers = new Dispatchers(new DispatcherDependencies(
                 commands,
                 state,
@@ -87,7 +87,7 @@ final class DispatchParts implements AutoCloseable {
                 pauses,
                 longCommands,
                 evictions,
-                logs,
+                commandLogs,
                 monitors,
                 flushCount,
                 scriptsMayDebug));

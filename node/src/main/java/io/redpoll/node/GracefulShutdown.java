@@ -28,7 +28,7 @@ import java.util.logging.Logger;
 final class GracefulShutdown implements Shutdown {
     private static final Logger LOG = Logger.getLogger(GracefulShutdown.class.getName());
 
-    private static final long HELD_BACK_SECONDS = 1;
+    private static final long PAUSE_END_WAIT_SECONDS = 1;
 
     /// Docker kills a process after 10 s.
     private static final long CLOSE_SECONDS_MAX = 7;
@@ -42,19 +42,19 @@ final class GracefulShutdown implements Shutdown {
     private final SlotLocks locks;
     private final Node node;
 
-    private volatile Runnable onEnd = () -> {};
+    private volatile Runnable exitListener = () -> {};
 
     /// Whether any request for the shutdown in progress had NOSAVE or FORCE.
     private volatile boolean mayGiveUpSaving;
 
     /// Whether any request had NOSAVE. Unlike FORCE, that also ends a snapshot that is only slow.
-    private volatile boolean isSaveOverridden;
+    private volatile boolean isNoSaveRequested;
 
     private volatile boolean isSaving;
-    private volatile boolean hasGivenUp;
+    private volatile boolean hasGivenUpSaving;
 
     /// The callbacks to run if the shutdown in progress fails; empty if no shutdown is in progress.
-    private final List<Runnable> refusals = new ArrayList<>();
+    private final List<Runnable> failureCallbacks = new ArrayList<>();
 
     GracefulShutdown(
             ServingState state,
@@ -96,22 +96,22 @@ final class GracefulShutdown implements Shutdown {
     }
 
     /// Sets the listener that is called once nothing can stop the shutdown any more.
-    void onEnd(Runnable listener) {
-        onEnd = listener;
+    void onCommittedToExit(Runnable listener) {
+        exitListener = listener;
     }
 
     synchronized boolean isInProgress() {
-        return !refusals.isEmpty();
+        return !failureCallbacks.isEmpty();
     }
 
-    private synchronized void start(Saving saving, boolean now, boolean force, Runnable refused) {
-        refusals.add(refused);
+    private synchronized void start(Saving saving, boolean now, boolean force, Runnable onFailure) {
+        failureCallbacks.add(onFailure);
         mayGiveUpSaving |= force || saving == Saving.NO;
-        isSaveOverridden |= saving == Saving.NO;
+        isNoSaveRequested |= saving == Saving.NO;
         if (force) {
-            firstRewrite.skip();
+            firstRewrite.skipWait();
         }
-        if (refusals.size() == 1) {
+        if (failureCallbacks.size() == 1) {
             // Signal handlers run on daemon threads, and a new thread inherits that. The process would then end with
             // its event loops, maybe before the append-only file is complete.
             Thread.ofPlatform().name("shutdown").daemon(false).start(() -> run(saving, now, force));
@@ -120,34 +120,35 @@ final class GracefulShutdown implements Shutdown {
 
     private void run(Saving saving, boolean now, boolean force) {
         if (state.is(ServingState.LOADING)) {
-            onEnd.run();
+            exitListener.run();
             exit(); // data that is only partly loaded must not replace the file
             return;
         }
-        if (!await(CompletableFuture.supplyAsync(() -> prepare(saving, now, force), inThread("preparing")))) {
-            refuse();
+        if (!awaitPreparation(CompletableFuture.supplyAsync(
+                () -> prepareToExit(saving, now, force), newThreadExecutor("preparing")))) {
+            failShutdown();
             return;
         }
-        onEnd.run();
+        exitListener.run();
         closeNode();
         exit();
     }
 
     /// Returns whether the process may end.
-    private boolean prepare(Saving saving, boolean now, boolean force) {
+    private boolean prepareToExit(Saving saving, boolean now, boolean force) {
         if (!awaitFirstRewrite(force) || !leaveShard(now)) {
             return false;
         }
         if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesAutomatically())) {
             replicaCatchUp.pauseWrites().join(); // a write after the snapshot would be lost
-            if (hasGivenUp) {
+            if (hasGivenUpSaving) {
                 return true; // the node is closing, and has stopped a script half-way
             }
             LOG.log(Level.INFO, "Saving the final RDB snapshot before exiting.");
             isSaving = true;
-            boolean isSaved = saver.saveLast();
+            boolean isSaved = saver.saveBeforeShutdown();
             isSaving = false;
-            if (!isSaved && !force && !hasGivenUp) {
+            if (!isSaved && !force && !hasGivenUpSaving) {
                 LOG.log(Level.WARNING, "Error trying to save the DB, can't exit.");
                 replicaCatchUp.resumeWrites();
                 return false;
@@ -156,22 +157,22 @@ final class GracefulShutdown implements Shutdown {
         return true;
     }
 
-    /// Waits for [#prepare]. Any of its steps may need the lock of a command that never ends, and the disk may stall.
-    /// The result is then true if the operator accepts a shutdown without a snapshot.
-    private boolean await(CompletableFuture<Boolean> prepared) {
-        var unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, inThread("pausing"));
+    /// Waits for [#prepareToExit]. Any of its steps may need the lock of a command that never ends, and the disk
+    /// may stall. The result is then true if the operator accepts a shutdown without a snapshot.
+    private boolean awaitPreparation(CompletableFuture<Boolean> prepared) {
+        var unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, newThreadExecutor("pausing"));
         while (!prepared.thenApply(_ -> true)
                 .completeOnTimeout(false, CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
                 .join()) {
-            if (isSaving && isSaveOverridden) {
+            if (isSaving && isNoSaveRequested) {
                 LOG.log(Level.WARNING, "Exiting without the final snapshot, which is not complete yet");
-                hasGivenUp = true;
+                hasGivenUpSaving = true;
                 return true;
             } else if (unlocked.isDone()) {
-                unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, inThread("pausing"));
+                unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, newThreadExecutor("pausing"));
             } else if (mayGiveUpSaving) {
                 LOG.log(Level.WARNING, "A command does not end. Exiting without the final snapshot");
-                hasGivenUp = true;
+                hasGivenUpSaving = true;
                 return true;
             } else {
                 LOG.log(Level.WARNING, "The shutdown waits for a command. SHUTDOWN NOSAVE exits without a snapshot");
@@ -180,14 +181,14 @@ final class GracefulShutdown implements Shutdown {
         return prepared.join();
     }
 
-    private static Executor inThread(String name) {
+    private static Executor newThreadExecutor(String name) {
         return Thread.ofPlatform().name(name).daemon()::start;
     }
 
     /// Most commands cannot be stopped, and some take hours. The threads that wait for their locks would not end
     /// either.
     private void closeNode() {
-        var closed = CompletableFuture.runAsync(node::close, inThread("closing"));
+        var closed = CompletableFuture.runAsync(node::close, newThreadExecutor("closing"));
         try {
             closed.get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
         } catch (TimeoutException | ExecutionException | InterruptedException e) {
@@ -204,21 +205,21 @@ final class GracefulShutdown implements Shutdown {
         System.exit(0);
     }
 
-    private synchronized void refuse() {
-        refusals.forEach(Runnable::run);
-        refusals.clear();
+    private synchronized void failShutdown() {
+        failureCallbacks.forEach(Runnable::run);
+        failureCallbacks.clear();
         mayGiveUpSaving = false;
-        isSaveOverridden = false;
+        isNoSaveRequested = false;
     }
 
     @Override
     public boolean abort() {
-        return firstRewrite.abort() || failover.abort() || replicaCatchUp.abort();
+        return firstRewrite.abortWait() || failover.abort() || replicaCatchUp.abort();
     }
 
     private boolean awaitFirstRewrite(boolean force) {
         try {
-            return firstRewrite.await(force);
+            return firstRewrite.awaitCompleteFile(force);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return true;
@@ -234,8 +235,8 @@ final class GracefulShutdown implements Shutdown {
             return switch (failover.run(now)) {
                 case DONE -> {
                     // Clients whose commands were held back get their replies before their connections end.
-                    pauses.awaitHandOverEnd(HELD_BACK_SECONDS, TimeUnit.SECONDS);
-                    node.drain();
+                    pauses.awaitHandOverEnd(PAUSE_END_WAIT_SECONDS, TimeUnit.SECONDS);
+                    node.drainEventLoops();
                     yield true;
                 }
                 case NOT_DONE -> now || replicaCatchUp.awaitReplicas();

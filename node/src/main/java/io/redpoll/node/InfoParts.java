@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The parts that describe a node to its clients: INFO with its sections, HELLO and MEMORY.
 final class InfoParts {
-    final NodeHelloInfo hello;
-    final MemoryFacts memory;
-    final StatsSection stats;
+    final NodeHelloInfo helloInfo;
+    final MemoryFacts memoryFacts;
+    final StatsSection statsSection;
     final Info sections;
 
     /// @param cluster null if cluster mode is off
@@ -49,16 +49,16 @@ final class InfoParts {
             @Nullable ClusterParts cluster,
             Supplier<RespServer> server) {
         var config = core.config();
-        hello = new NodeHelloInfo(
+        helloInfo = new NodeHelloInfo(
                 ServerConfig.dialect(config),
                 core.state(),
                 member::isReportedAsMaster,
                 () -> ClusterConfig.availabilityZone(config));
-        memory = new MemoryFacts(core.keyspace(), clients.sessions, core.journal());
-        stats = new StatsSection(
+        memoryFacts = new MemoryFacts(core.keyspace(), clients.sessions, core.journal());
+        statsSection = new StatsSection(
                 core.counters(),
                 clients.sessions,
-                clients.accounts.log(),
+                clients.accounts.aclLog(),
                 clients.channels,
                 observers.tracking,
                 () -> new StatsSection.Synchronizations(
@@ -69,21 +69,22 @@ final class InfoParts {
         sections = new Info(List.<InfoSection>of(
                 new ServerSection(
                         core.clock(),
-                        hello,
+                        helloInfo,
                         () -> server.get().port(),
-                        () -> server.get().listeners(),
+                        () -> server.get().listenerInfoLines(),
                         ProcessConfig.of(config).supervised(),
                         config.file()),
-                new ClientsSection(clients.sessions, clients.limits, observers.keyWaits, observers.all.watches()),
+                new ClientsSection(
+                        clients.sessions, clients.limits, observers.keyWaits, observers.keyspaceObservers.watches()),
                 new MemorySection(
-                        memory,
+                        memoryFacts,
                         storage.keyspaceConfig,
                         scripting.cache(),
                         scripting.functions(),
                         core.keyspace(),
                         maintenance.defragmenter),
-                persistence.section(),
-                stats,
+                persistence.createInfoSection(),
+                statsSection,
                 member.infoSection(() -> JournalDirectives.of(config)),
                 new TlsSection(peers.tls, core.clock()),
                 new CpuSection(),

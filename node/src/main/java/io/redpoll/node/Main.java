@@ -43,8 +43,8 @@ public final class Main {
             "Usage: redpoll-node [/path/to/redis.conf] [-] [--directive value …]\nThe hyphen reads directives from stdin.";
 
     /// Options that make the program print a text and exit if they are its first argument, each with its text.
-    private static final Map<String, String> INFORMATION =
-            Map.of("-v", Version.LINE, "--version", Version.LINE, "-h", USAGE, "--help", USAGE);
+    private static final Map<String, String> TEXT_BY_INFO_OPTION =
+            Map.of("-v", Version.VERSION_LINE, "--version", Version.VERSION_LINE, "-h", USAGE, "--help", USAGE);
 
     private Main() {}
 
@@ -56,8 +56,8 @@ public final class Main {
         Cores.limitThreadPools();
         try {
             var words = List.of(arguments);
-            if (!words.isEmpty() && INFORMATION.containsKey(words.getFirst())) {
-                System.out.println(INFORMATION.get(words.getFirst()));
+            if (!words.isEmpty() && TEXT_BY_INFO_OPTION.containsKey(words.getFirst())) {
+                System.out.println(TEXT_BY_INFO_OPTION.get(words.getFirst()));
                 return;
             }
             var input = ConfigLines.readsStdin(words) ? System.in.readAllBytes() : new byte[0];
@@ -72,17 +72,17 @@ public final class Main {
                 System.exit(Daemon.startInBackground(input));
             }
         } catch (ConfigFileException e) {
-            fail(e.report());
+            exitWithError(e.report());
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "The node does not start: {0}", e.getMessage());
-            fail(String.valueOf(e.getMessage()));
+            exitWithError(String.valueOf(e.getMessage()));
         } catch (RuntimeException | Error e) {
             LOG.log(Level.SEVERE, "The node does not start", e);
-            fail(e.toString());
+            exitWithError(e.toString());
         }
     }
 
-    private static void fail(String reason) {
+    private static void exitWithError(String reason) {
         System.err.println(reason);
         System.exit(1);
     }
@@ -91,10 +91,11 @@ public final class Main {
         var settings = ProcessConfig.of(config);
         var role = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.BEFORE_START);
         Supplier<Character> roleNow = () -> role.get().get();
-        RedisLogFormatter.install(lines(roleNow, settings), settings.logLevel().lowestJavaLevel(), settings.logFile());
+        RedisLogFormatter.install(
+                newLogFormatter(roleNow, settings), settings.logLevel().lowestJavaLevel(), settings.logFile());
         config.subscribe(ProcessConfig::of, next -> {
             RedisLogFormatter.setLogLevel(next.logLevel().lowestJavaLevel());
-            RedisLogFormatter.replaceFormatter(lines(roleNow, next));
+            RedisLogFormatter.replaceFormatter(newLogFormatter(roleNow, next));
         });
         logStart(config);
         char first = isReplica(config) ? RedisLogFormatter.REPLICA : RedisLogFormatter.MASTER;
@@ -118,9 +119,9 @@ public final class Main {
         Swap.PROCESS.enable(
                 new Swap.Settings(() -> SnapshotConfig.of(config).directory(), slab::reservedBytes, acceptedBytes));
         var node = new Node(config, slab);
-        systemd.startReporting(node::progress, node::isAlive);
-        node.shutdown().onEnd(systemd::reportStopping);
-        handleSignals(node.shutdown(), config);
+        systemd.startReporting(node::progressText, node::isAlive);
+        node.gracefulShutdown().onCommittedToExit(systemd::reportStopping);
+        handleSignals(node.gracefulShutdown(), config);
         if (!settings.pidFile().isEmpty()) {
             writePid(Path.of(settings.pidFile()));
         }
@@ -138,7 +139,7 @@ public final class Main {
         limit.accept(config.subscribe(KeyspaceDirectives::maxmemoryBytes, limit::accept));
     }
 
-    private static RedisLogFormatter lines(Supplier<Character> role, ProcessConfig settings) {
+    private static RedisLogFormatter newLogFormatter(Supplier<Character> role, ProcessConfig settings) {
         return new RedisLogFormatter(role, settings.logFormat(), settings.logTimestampFormat());
     }
 

@@ -23,8 +23,8 @@ final class MaintenanceParts {
                 core.journal(),
                 core.clock(),
                 core.counters(),
-                dispatch.logs.latencyEvents,
-                observers.all,
+                dispatch.commandLogs.latencyEvents,
+                observers.keyspaceObservers,
                 dispatch.evictions,
                 MonotonicClock.SYSTEM);
         core.config().subscribe(KeyspaceDirectives::maxmemoryBytes, next -> expirer.wake());

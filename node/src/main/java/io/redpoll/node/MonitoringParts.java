@@ -26,7 +26,7 @@ final class MonitoringParts implements AutoCloseable {
     private final Info info;
     private final NodeHealth health;
     private final NodeMetrics nodeMetrics;
-    private @Nullable MonitoringPort port;
+    private @Nullable MonitoringPort monitoringPort;
 
     MonitoringParts(Core core, Info info, NodeHealth health, NodeMetrics nodeMetrics) {
         config = core.config();
@@ -50,10 +50,10 @@ final class MonitoringParts implements AutoCloseable {
             config.addRewriteCheck(next -> TlsDirectives.checkHttps(TlsDirectives.of(next)));
         }
         var metrics = new MetricsPage();
-        metrics.add(new InfoMetrics(this::infoLines));
-        metrics.add(nodeMetrics);
+        metrics.addCollector(new InfoMetrics(this::infoLines));
+        metrics.addCollector(nodeMetrics);
         try {
-            port = new MonitoringPort(metricsConfig, https, health, metrics);
+            monitoringPort = new MonitoringPort(metricsConfig, https, health, metrics);
         } catch (IOException e) {
             metrics.close();
             if (!BindAddresses.isPortInUseError(e)) {
@@ -71,7 +71,7 @@ final class MonitoringParts implements AutoCloseable {
     }
 
     private Stream<String> infoLines() {
-        var all = info.everything();
+        var all = info.linesOfAllSections();
         return state.isClusterEnabled()
                 ? Stream.concat(all, ClusterText.formatInfo(state).lines())
                 : all;
@@ -79,8 +79,8 @@ final class MonitoringParts implements AutoCloseable {
 
     @Override
     public void close() {
-        if (port != null) {
-            port.close();
+        if (monitoringPort != null) {
+            monitoringPort.close();
         }
     }
 }

@@ -21,10 +21,10 @@ final class MonitoringPort implements AutoCloseable {
             throws IOException {
         this.metrics = metrics;
         http = new HttpPort(HttpListener.bindAddress(config.bind(), config.port()), tls);
-        http.addHealthCheck("/health/live", "alive", health::dead);
-        http.addHealthCheck("/health/ready", "ready", health::notReady);
-        http.addHealthCheck("/health/master", "master", health::notMaster);
-        http.addHealthCheck("/health/replica", "replica", health::notReplica);
+        http.addHealthCheck("/health/live", "alive", health::reasonsNotAlive);
+        http.addHealthCheck("/health/ready", "ready", health::reasonsNotReady);
+        http.addHealthCheck("/health/master", "master", health::reasonsNotMaster);
+        http.addHealthCheck("/health/replica", "replica", health::reasonsNotReplica);
         http.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
     }
 

@@ -43,7 +43,7 @@ public final class Node implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Node.class.getName());
 
     private final Config config;
-    private final LoopWatch loops;
+    private final LoopWatch loopWatch;
     private final PeerParts peers;
     private final StorageParts storage;
     private final ClientParts clients;
@@ -54,12 +54,12 @@ public final class Node implements AutoCloseable {
     private final PersistenceParts persistence;
     private final MaintenanceParts maintenance;
     private final ReplicationParts replication;
-    private final ShardMember member;
+    private final ShardMember shardMember;
 
     /// Null if cluster mode is off.
     private final @Nullable ClusterParts cluster;
 
-    private final GracefulShutdown shutdown;
+    private final GracefulShutdown gracefulShutdown;
     private final NodeHealth health;
     private final MonitoringParts monitoring;
     private final CommandTable commands;
@@ -71,28 +71,28 @@ public final class Node implements AutoCloseable {
     /// @param slab the allocator for the data; must not be shared with another node
     /// @throws IOException if its directory cannot be used
     Node(Config config, Slab slab) throws IOException {
-        this(config, Disk.system(), slab, new LoopWatch(MonotonicClock.SYSTEM), Node::stopAtOnce, List.of());
+        this(config, Disk.system(), slab, new LoopWatch(MonotonicClock.SYSTEM), Node::haltAfterIoError, List.of());
     }
 
     /// Like [#Node(Config, Slab)].
     ///
-    /// @param loops receives the event loops, to monitor them
-    /// @param fatal called if writing the append-only file fails: no write must be acknowledged after that
+    /// @param loopWatch receives the event loops, to monitor them
+    /// @param onFatalError called if writing the append-only file fails: no write must be acknowledged after that
     /// @param moreObservers receive all changes of keys, in addition to the node's own observers
     Node(
             Config config,
-            Disk device,
+            Disk disk,
             Slab slab,
-            LoopWatch loops,
-            Consumer<IOException> fatal,
+            LoopWatch loopWatch,
+            Consumer<IOException> onFatalError,
             List<KeyspaceObserver> moreObservers)
             throws IOException {
         this.config = config;
-        this.loops = loops;
+        this.loopWatch = loopWatch;
         var serverConfig = ServerConfig.of(config);
         var clock = Clock.SYSTEM;
         peers = new PeerParts(config);
-        storage = new StorageParts(config, device, slab, clock);
+        storage = new StorageParts(config, disk, slab, clock);
         var directory = storage.stateDirectory.path();
         clients = new ClientParts(config, storage, clock);
         state = newServingState(config, storage.identity.nodeId());
@@ -102,18 +102,18 @@ public final class Node implements AutoCloseable {
         var observers = new ObserverParts(core, storage, clients, moreObservers);
         dispatch = new DispatchParts(core, clients, observers);
         scripting = new ScriptingParts(core, dispatch.longCommands);
-        persistence = new PersistenceParts(core, storage, dispatch, scripting.libraries(), fatal);
+        persistence = new PersistenceParts(core, storage, dispatch, scripting.createLibraryStorage(), onFatalError);
         maintenance = new MaintenanceParts(core, storage, observers, dispatch, () -> server().releaseAllCachedBlocks());
         replication =
                 new ReplicationParts(core, peers, storage, clients, observers, dispatch, persistence, maintenance);
-        member = replication.member;
+        shardMember = replication.member;
         cluster = state.isClusterEnabled()
                 ? new ClusterParts(core, peers, directory, observers.keyWaits, dispatch, replication)
                 : null;
-        shutdown = newShutdown();
+        gracefulShutdown = newShutdown();
 
-        health = new NodeHealth(state, member, shutdown, loops);
-        dispatch.logs.configure(config.subscribe(MonitoringConfig::of, dispatch.logs::configure));
+        health = new NodeHealth(state, shardMember, gracefulShutdown, loopWatch);
+        dispatch.commandLogs.configure(config.subscribe(MonitoringConfig::of, dispatch.commandLogs::configure));
         var info = new InfoParts(
                 core,
                 peers,
@@ -123,15 +123,15 @@ public final class Node implements AutoCloseable {
                 scripting,
                 persistence,
                 maintenance,
-                member,
+                shardMember,
                 cluster,
                 this::server);
-        var metrics =
-                new NodeMetrics(state, member, storage.journal, persistence.recovery(), dispatch.logs.slowLog, loops);
+        var metrics = new NodeMetrics(
+                state, shardMember, storage.journal, persistence.recovery(), dispatch.commandLogs.slowLog, loopWatch);
         monitoring = new MonitoringParts(core, info.sections, health, metrics);
 
         var acl = new AclParts(core, peers, clients, cluster);
-        commands = NodeCommands.table(
+        commands = NodeCommands.createTable(
                 core,
                 peers,
                 storage,
@@ -145,21 +145,21 @@ public final class Node implements AutoCloseable {
                 cluster,
                 info,
                 acl,
-                shutdown);
+                gracefulShutdown);
         if (cluster != null) {
-            cluster.followMap(member, observers.keyWaits, clients.channels);
+            cluster.subscribeToMapChanges(shardMember, observers.keyWaits, clients.channels);
         }
         acl.loadUsers(commands, directory);
         periodicTasks =
                 new PeriodicParts(core, peers, scripting, persistence, maintenance, replication, cluster, info, acl);
         server = new RespServer(
                 clients.limits,
-                eventLoops(serverConfig),
+                eventLoopCount(serverConfig),
                 clients.sessions,
-                member.replyGate(),
+                shardMember.replyGate(),
                 peers.tls,
                 dispatch.dispatchers::create,
-                loops);
+                loopWatch);
     }
 
     /// Creates the state of a node that is loading, and is not a master yet.
@@ -173,14 +173,14 @@ public final class Node implements AutoCloseable {
     }
 
     private GracefulShutdown newShutdown() {
-        var control = cluster == null ? null : cluster.control();
+        var control = cluster == null ? null : cluster.controlLink();
         IntSupplier shutdownSeconds = () -> ProcessConfig.of(config).shutdownTimeoutSeconds();
         return new GracefulShutdown(
                 state,
                 new ShutdownRewrite(persistence.recovery(), persistence.rewriter()),
-                new ShutdownFailover(member, control, peers.sentinels, shutdownSeconds),
+                new ShutdownFailover(shardMember, control, peers.sentinels, shutdownSeconds),
                 dispatch.pauses,
-                new ShutdownCatchUp(member, dispatch.pauses, shutdownSeconds),
+                new ShutdownCatchUp(shardMember, dispatch.pauses, shutdownSeconds),
                 persistence.saver(),
                 storage.keyspace.locks(),
                 this);
@@ -197,9 +197,9 @@ public final class Node implements AutoCloseable {
         } catch (ConfigException e) {
             throw new IOException(e.reason(), e);
         }
-        member.prepareInitialRole();
+        shardMember.prepareInitialRole();
         server.listen(serverConfig);
-        config.addRewriteCheck(next -> server.checkNextStart(ServerConfig.of(next), serverConfig));
+        config.addRewriteCheck(next -> server.requireKnownBindings(ServerConfig.of(next), serverConfig));
         config.addRewriteCheck(next -> TlsDirectives.checkNextStart(next, peers.tls));
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);
@@ -207,18 +207,18 @@ public final class Node implements AutoCloseable {
         }
         config.subscribe(ServerConfig::of, this::move);
         if (monitoring.listen()) {
-            periodicTasks.quick.add(loops::submitProbes);
+            periodicTasks.nonBlockingTasks.add(loopWatch::submitProbes);
         }
         LOG.log(Level.INFO, "Running mode={0}, port={1}.", new Object[] {
             state.isClusterEnabled() ? "cluster" : "standalone", Integer.toString(server.port())
         });
         LOG.log(Level.INFO, "Server initialized");
 
-        member.start(persistence.recovery().start(maintenance.defragmenter::compactIfShortOfMemory));
-        persistence.reserveSpace();
+        shardMember.start(persistence.recovery().start(maintenance.defragmenter::compactIfShortOfMemory));
+        persistence.reserveDiskSpace();
         maintenance.expirer.start();
         maintenance.defragmenter.start();
-        persistence.saver().loaded();
+        persistence.saver().onDataLoaded();
         periodicTasks.start();
         peers.server.offerServices(peerServices().toArray(BindableService[]::new));
         if (cluster != null) {
@@ -237,13 +237,13 @@ public final class Node implements AutoCloseable {
     }
 
     private List<BindableService> peerServices() {
-        var services = new ArrayList<BindableService>(member.createGrpcServices(
+        var services = new ArrayList<BindableService>(shardMember.createGrpcServices(
                 this::applyMap,
                 cluster == null ? null : cluster.slotOwnership(),
-                cluster == null ? null : cluster.control()));
-        services.add(new BackupService(member));
+                cluster == null ? null : cluster.controlLink()));
+        services.add(new BackupService(shardMember));
         if (cluster != null) {
-            services.addAll(cluster.services(clients.channels));
+            services.addAll(cluster.createPeerServices(clients.channels));
         }
         return services;
     }
@@ -259,16 +259,16 @@ public final class Node implements AutoCloseable {
     }
 
     /// Listens on the new addresses and ports. In a cluster, the other nodes know this node by its port.
-    private void move(ServerConfig to) throws ConfigException {
-        if (state.isClusterEnabled() && !server.listensAt(to)) {
+    private void move(ServerConfig newConfig) throws ConfigException {
+        if (state.isClusterEnabled() && !server.listensAt(newConfig)) {
             throw new ConfigException("port", "the port of a node in a cluster cannot change while it runs");
         }
-        server.move(to);
+        server.move(newConfig);
     }
 
     private void applyMap(ClusterMap map) {
         if (cluster != null) {
-            cluster.control().applyMapAndWait(map);
+            cluster.controlLink().applyMapAndWait(map);
         }
     }
 
@@ -284,31 +284,31 @@ public final class Node implements AutoCloseable {
 
     /// M for a master, S for a replica, as in log lines.
     public char role() {
-        return member.isMaster() ? RedisLogFormatter.MASTER : RedisLogFormatter.REPLICA;
+        return shardMember.isMaster() ? RedisLogFormatter.MASTER : RedisLogFormatter.REPLICA;
     }
 
     /// What the node is doing while it starts or shuts down; empty while it serves.
-    String progress() {
+    String progressText() {
         if (state.is(ServingState.LOADING)) {
             return "Loading %.0f %%"
                     .formatted(persistence.recovery().loader().progress().percent());
         }
-        return shutdown.isInProgress() ? "Ending" : "";
+        return gracefulShutdown.isInProgress() ? "Ending" : "";
     }
 
     /// Whether liveness probes succeed.
     boolean isAlive() {
-        return health.dead().isEmpty();
+        return health.reasonsNotAlive().isEmpty();
     }
 
     /// The object that shuts down the node and ends its process.
-    GracefulShutdown shutdown() {
-        return shutdown;
+    GracefulShutdown gracefulShutdown() {
+        return gracefulShutdown;
     }
 
     /// Returns when the event loops have completed all earlier tasks.
-    void drain() {
-        server.drain();
+    void drainEventLoops() {
+        server.awaitQueuedTasks();
     }
 
     /// Closes everything, last first. All acknowledged writes are in the append-only file afterwards, if there is one.
@@ -329,10 +329,10 @@ public final class Node implements AutoCloseable {
             cluster.close();
         }
         peers.server.close();
-        member.close();
+        shardMember.close();
         maintenance.expirer.close();
         if (cluster != null) {
-            cluster.stopThread();
+            cluster.stopMapThread();
         }
         replication.migrator.close();
         peers.tls.close();
@@ -360,12 +360,12 @@ public final class Node implements AutoCloseable {
     }
 
     /// Ends the process after an I/O error of the append-only file, because no further write could be acknowledged.
-    private static void stopAtOnce(IOException error) {
+    private static void haltAfterIoError(IOException error) {
         LOG.log(Level.SEVERE, error.getMessage(), error);
         Runtime.getRuntime().halt(1);
     }
 
-    private static int eventLoops(ServerConfig config) {
+    private static int eventLoopCount(ServerConfig config) {
         if (config.ioThreads() > Cores.EVENT_LOOPS_MAX) {
             LOG.log(
                     Level.WARNING,

@@ -46,7 +46,7 @@ final class NodeCommands {
 
     /// @param cluster null if cluster mode is off
     /// @throws IOException if a `rename-command` directive is invalid
-    static CommandTable table(
+    static CommandTable createTable(
             Core core,
             PeerParts peers,
             StorageParts storage,
@@ -80,51 +80,51 @@ final class NodeCommands {
                 new TransactionCommands(),
                 new PubSubCommands(clients.channels, cluster == null ? replication.broadcast : cluster.bus()),
                 new TrackingCommands(observers.tracking, clients.sessions),
-                new ClusterCommands(state, replication.announced, keyspace, core.journal()::end),
+                new ClusterCommands(state, replication.announcedNode, keyspace, core.journal()::end),
                 new ConnectionCommands(
                         users,
                         session -> {
                             clients.channels.unsubscribeAll(session);
                             observers.tracking.disableFor(session);
                         },
-                        info.hello),
+                        info.helloInfo),
                 new UpgradeCommands(peers.server, acl.peerRights),
                 new SelectCommands(keyspace, state),
                 new ClientCommands(
                         clients.sessions, users, keyspace.databaseCount(), storage.keyspaceConfig::isImporting),
-                new AclCommands(users, clients.accounts.log(), acl.changes, core.commands()),
+                new AclCommands(users, clients.accounts.aclLog(), acl.userChanges, core.commands()),
                 new ClientPauseCommands(dispatch.pauses, MonotonicClock.SYSTEM, core.timer()),
                 new ModuleCommands(),
                 new ServerCommands(info.sections, keyspace, core.clock(), shutdown),
                 new CommandCommands(core.commands()),
                 new LolwutCommands("Redpoll " + Version.VERSION + ", Redis ver. " + Version.REDIS_VERSION),
                 new MonitorCommands(dispatch.monitors),
-                new SlowlogCommands(dispatch.logs),
-                new HotKeysCommands(dispatch.logs.hotKeySearch, state, core.clock()),
-                new LatencyCommands(dispatch.logs.latencyEvents, core.counters(), core.clock(), core.commands()),
-                new MemoryCommands(info.memory, keyspace, maintenance.defragmenter),
+                new SlowlogCommands(dispatch.commandLogs),
+                new HotKeysCommands(dispatch.commandLogs.hotKeySearch, state, core.clock()),
+                new LatencyCommands(dispatch.commandLogs.latencyEvents, core.counters(), core.clock(), core.commands()),
+                new MemoryCommands(info.memoryFacts, keyspace, maintenance.defragmenter),
                 new DebugCommands(
                         () -> SecurityConfig.of(config).debugCommandAccess(),
                         keyspace,
                         dispatch.internalClients,
                         dispatch.scriptsMayDebug,
                         maintenance.expirer,
-                        persistence.reload()),
+                        persistence.createReload()),
                 new ConfigCommands(config, core.counters()::reset),
                 new MigrateCommands(replication.migrator, state::masterGeneration)));
         families.addAll(replication.member.createCommands(
                 master -> ReplicationConfig.recordMaster(config, () -> master),
-                cluster == null ? null : cluster.control(),
+                cluster == null ? null : cluster.controlLink(),
                 cluster == null ? otherKeys -> null : cluster::deleteOldCopies));
-        families.addAll(persistence.commands());
-        families.addAll(scripting.commands());
+        families.addAll(persistence.createCommandFamilies());
+        families.addAll(scripting.commandFamilies());
         if (cluster != null) {
-            families.addAll(cluster.commands());
+            families.addAll(cluster.createCommandFamilies());
         }
-        return renamedTable(families, config);
+        return tableWithRenames(families, config);
     }
 
-    private static CommandTable renamedTable(List<Family> families, Config config) throws IOException {
+    private static CommandTable tableWithRenames(List<Family> families, Config config) throws IOException {
         var table = CommandTable.of(families.toArray(Family[]::new));
         try {
             table.rename(RenamedCommands.of(config).newNames());

@@ -15,22 +15,22 @@ final class NodeHealth {
     private final ServingState state;
     private final ShardMember member;
     private final GracefulShutdown shutdown;
-    private final LoopWatch loops;
+    private final LoopWatch loopWatch;
 
-    NodeHealth(ServingState state, ShardMember member, GracefulShutdown shutdown, LoopWatch loops) {
+    NodeHealth(ServingState state, ShardMember member, GracefulShutdown shutdown, LoopWatch loopWatch) {
         this.state = state;
         this.member = member;
         this.shutdown = shutdown;
-        this.loops = loops;
+        this.loopWatch = loopWatch;
     }
 
     /// Reasons why the process does not work and should be restarted; empty if it works.
-    List<String> dead() {
-        return loops.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s");
+    List<String> reasonsNotAlive() {
+        return loopWatch.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s");
     }
 
     /// Reasons not to send clients here; empty if there are none.
-    List<String> notReady() {
+    List<String> reasonsNotReady() {
         var obstacles = new ArrayList<String>();
         if (state.is(ServingState.LOADING)) {
             obstacles.add("the data is being loaded");
@@ -61,7 +61,7 @@ final class NodeHealth {
     ///
     /// A master that hands its shard over is still the master: it delays writes until the new master has taken
     /// over.
-    List<String> notMaster() {
+    List<String> reasonsNotMaster() {
         if (state.is(ServingState.LOADING)) {
             return List.of("the data is being loaded");
         }
@@ -69,7 +69,7 @@ final class NodeHealth {
     }
 
     /// Reasons not to send reads for replicas here; empty if there are none.
-    List<String> notReplica() {
-        return member.isMaster() ? List.of("the master") : notReady();
+    List<String> reasonsNotReplica() {
+        return member.isMaster() ? List.of("the master") : reasonsNotReady();
     }
 }

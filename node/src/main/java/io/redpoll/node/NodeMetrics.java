@@ -19,47 +19,47 @@ final class NodeMetrics implements MultiCollector {
     private final ShardMember member;
     private final Journal journal;
     private final Recovery recovery;
-    private final CommandLog slow;
-    private final LoopWatch loops;
+    private final CommandLog slowLog;
+    private final LoopWatch loopWatch;
 
     NodeMetrics(
             ServingState state,
             ShardMember member,
             Journal journal,
             Recovery recovery,
-            CommandLog slow,
-            LoopWatch loops) {
+            CommandLog slowLog,
+            LoopWatch loopWatch) {
         this.state = state;
         this.member = member;
         this.journal = journal;
         this.recovery = recovery;
-        this.slow = slow;
-        this.loops = loops;
+        this.slowLog = slowLog;
+        this.loopWatch = loopWatch;
     }
 
     @Override
     public MetricSnapshots collect() {
         var scrape = new Scrape();
-        addShard(scrape);
+        addShardMetrics(scrape);
         scrape.add(
                 "redpoll_undone_bytes_total",
                 "Bytes of writes that were undone, because the next master of the shard never received them.",
-                recovery.reloader().undoneBytes());
+                recovery.reloader().rolledBackBytes());
         scrape.add(
                 "redpoll_journal_unsynced_bytes",
                 "Bytes of writes that are not on the disk yet; 0 without an append-only file.",
-                recovery.file().isAppendOnly()
+                recovery.appendOnlyFile().isAppendOnly()
                         ? Math.max(0, journal.end() - journal.file().durable())
                         : 0);
         scrape.add(
                 "redpoll_loop_stall_seconds",
                 "The longest delay that an event loop caused for its clients in the last 30 to 60 s.",
-                loops.longestStallNs() / NS_PER_SECOND);
-        addSlowLog(scrape);
+                loopWatch.longestStallNs() / NS_PER_SECOND);
+        addSlowLogMetrics(scrape);
         return scrape.snapshots();
     }
 
-    private void addShard(Scrape scrape) {
+    private void addShardMetrics(Scrape scrape) {
         var own = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
         boolean isMaster = member.isMaster();
         var labels = new String[] {
@@ -79,9 +79,9 @@ final class NodeMetrics implements MultiCollector {
                 labels);
     }
 
-    private void addSlowLog(Scrape scrape) {
-        scrape.add("redis_slowlog_length", "Entries of SLOWLOG.", slow.size());
-        var last = slow.latest(1);
+    private void addSlowLogMetrics(Scrape scrape) {
+        scrape.add("redis_slowlog_length", "Entries of SLOWLOG.", slowLog.size());
+        var last = slowLog.latest(1);
         scrape.add(
                 "redis_slowlog_last_id",
                 "The id of the last entry of SLOWLOG.",

@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicReference;
 final class ObserverParts {
     final Tracking tracking;
     final KeyWaits keyWaits;
-    final KeyspaceObservers all;
+    final KeyspaceObservers keyspaceObservers;
 
     /// @param moreObservers receive all changes of keys, in addition to the node's own observers
     ObserverParts(Core core, StorageParts storage, ClientParts clients, List<KeyspaceObserver> moreObservers) {
@@ -31,6 +31,7 @@ final class ObserverParts {
         }));
         notifications.setEnabledClasses(pubSubConfig.get().events());
         keyWaits = new KeyWaits(core.state());
-        all = new KeyspaceObservers(core.keyspace(), core.counters(), tracking, notifications, keyWaits, moreObservers);
+        keyspaceObservers = new KeyspaceObservers(
+                core.keyspace(), core.counters(), tracking, notifications, keyWaits, moreObservers);
     }
 }

@@ -11,10 +11,10 @@ import org.jspecify.annotations.Nullable;
 /// The tasks that a node runs periodically.
 final class PeriodicParts implements AutoCloseable {
     /// The tasks on the [timer][Core#timer()], which must never wait.
-    final PeriodicTasks quick;
+    final PeriodicTasks nonBlockingTasks;
 
     /// The tasks that may wait, for instance for a change of the role.
-    private final PeriodicTasks blocking;
+    private final PeriodicTasks blockingTasks;
 
     private final ScheduledExecutorService blockingTimer = newTimer("blocking-tasks");
 
@@ -30,28 +30,28 @@ final class PeriodicParts implements AutoCloseable {
             InfoParts info,
             AclParts acl) {
         var member = replication.member;
-        var control = cluster == null ? null : cluster.control();
+        var control = cluster == null ? null : cluster.controlLink();
         LongSupplier operations = () -> core.counters().sumOverLoops(loop -> loop.commandsRun)
                 + core.keyspace().changes();
-        blocking = new PeriodicTasks(blockingTimer, operations);
-        blocking.add(persistence.rewriter()::requestIfDue);
-        blocking.add(persistence.saver()::beginIfDue);
-        blocking.add(persistence.space()::measureIfDue);
-        blocking.add(member::tick);
-        blocking.add(new FullDiskFailover(member, control, peers.sentinels)::tick);
-        blocking.add(replication.migrator::closeIdleConnections);
+        blockingTasks = new PeriodicTasks(blockingTimer, operations);
+        blockingTasks.add(persistence.rewriter()::requestIfDue);
+        blockingTasks.add(persistence.saver()::beginIfDue);
+        blockingTasks.add(persistence.diskSpace()::measureIfDue);
+        blockingTasks.add(member::tick);
+        blockingTasks.add(new FullDiskFailover(member, control, peers.sentinels)::tick);
+        blockingTasks.add(replication.migrator::closeIdleConnections);
         if (cluster != null) {
-            blocking.add(cluster.slotMigrations()::tick);
-            blocking.add(cluster.staleKeys()::tick);
-            blocking.add(() -> acl.changes.publishEdits(core.commands().get()));
+            blockingTasks.add(cluster.slotMigrations()::tick);
+            blockingTasks.add(cluster.staleKeyCleaner()::tick);
+            blockingTasks.add(() -> acl.userChanges.publishEdits(core.commands().get()));
         }
 
-        quick = new PeriodicTasks(core.timer(), operations);
-        quick.add(() -> core.journal().trimMemory(MonotonicClock.SYSTEM.nowNs()));
-        quick.add(info.stats::sample);
-        quick.add(info.memory::sample);
-        quick.add(maintenance.defragmenter::wakeIfDue);
-        quick.add(scripting.scripts()::enforceMemoryCeiling);
+        nonBlockingTasks = new PeriodicTasks(core.timer(), operations);
+        nonBlockingTasks.add(() -> core.journal().trimMemory(MonotonicClock.SYSTEM.nowNs()));
+        nonBlockingTasks.add(info.statsSection::sampleRates);
+        nonBlockingTasks.add(info.memoryFacts::updatePeak);
+        nonBlockingTasks.add(maintenance.defragmenter::wakeIfDue);
+        nonBlockingTasks.add(scripting.scripts()::enforceMemoryCeiling);
     }
 
     /// Creates a timer that removes cancelled tasks at once. Most timeouts of blocked clients are cancelled, and
@@ -64,8 +64,8 @@ final class PeriodicParts implements AutoCloseable {
     }
 
     void start() {
-        quick.start();
-        blocking.start();
+        nonBlockingTasks.start();
+        blockingTasks.start();
     }
 
     /// Stops the blocking tasks. The quick ones stop with the node's timer.

@@ -35,27 +35,27 @@ final class PersistenceParts implements AutoCloseable {
     private final Journal journal;
     private final DispatchParts dispatch;
     private final Recovery recovery;
-    private final SnapshotStarter snapshots;
+    private final SnapshotStarter snapshotStarter;
     private final Rewriter rewriter;
     private final Saver saver;
-    private final DiskSpace space;
-    private final DiskReserve reserve;
+    private final DiskSpace diskSpace;
+    private final DiskReserve diskReserve;
 
     /// Also opens and closes the disk reserve of `storage`.
     ///
-    /// @param fatal called if writing the append-only file fails: no write must be acknowledged after that
+    /// @param onFatalError called if writing the append-only file fails: no write must be acknowledged after that
     PersistenceParts(
             Core core,
             StorageParts storage,
             DispatchParts dispatch,
             StoredLibraries libraries,
-            Consumer<IOException> fatal) {
+            Consumer<IOException> onFatalError) {
         this.dispatch = dispatch;
         config = core.config();
         state = core.state();
         keyspace = core.keyspace();
         journal = core.journal();
-        reserve = storage.reserve;
+        diskReserve = storage.diskReserve;
         var clock = core.clock();
         var disk = storage.disk;
         var keyspaceConfig = storage.keyspaceConfig;
@@ -64,7 +64,9 @@ final class PersistenceParts implements AutoCloseable {
                 JournalDirectives.of(config),
                 () -> SnapshotConfig.of(config),
                 new TimedDisk(
-                        disk, dispatch.logs.latencyEvents, () -> journal.fsyncPolicy() == JournalConfig.Fsync.ALWAYS),
+                        disk,
+                        dispatch.commandLogs.latencyEvents,
+                        () -> journal.fsyncPolicy() == JournalConfig.Fsync.ALWAYS),
                 state,
                 keyspace,
                 journal,
@@ -72,44 +74,44 @@ final class PersistenceParts implements AutoCloseable {
                 dispatch.appliers,
                 libraries,
                 () -> new Keyspace(keyspaceConfig, storage.slab, clock),
-                fatal);
-        snapshots = new SnapshotStarter(keyspace, journal.file());
+                onFatalError);
+        snapshotStarter = new SnapshotStarter(keyspace, journal.file());
         rewriter = new Rewriter(
                 () -> SnapshotConfig.of(config),
                 keyspaceConfig::policy,
                 Version.REDIS_VERSION,
                 recovery,
                 keyspace,
-                snapshots,
+                snapshotStarter,
                 clock,
                 MonotonicClock.SYSTEM);
         saver = new Saver(
                 () -> SnapshotConfig.of(config),
                 keyspaceConfig::policy,
-                recovery::position,
+                recovery::positionToSave,
                 libraries::texts,
                 Version.REDIS_VERSION,
                 disk,
                 keyspace,
-                snapshots,
+                snapshotStarter,
                 clock,
                 MonotonicClock.SYSTEM,
                 state,
                 recovery.missingWrites()::isDataLost);
-        space = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
+        diskSpace = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
         config.subscribe(SnapshotConfig::of, next -> saver.updateWriteRestriction());
         config.subscribe(JournalDirectives::of, next -> {
             journal.configure(next);
-            recovery.file().configure(next);
-            reserve.configure(next);
+            recovery.appendOnlyFile().configure(next);
+            diskReserve.configure(next);
             rewriter.requestIfDue();
         });
-        config.addRewriteCheck(_ -> recovery.file().requireFileInDirectory());
+        config.addRewriteCheck(_ -> recovery.appendOnlyFile().requireFileInDirectory());
     }
 
     /// Reserves disk space. Called after loading, which may need the space itself, and before the first write.
-    void reserveSpace() {
-        reserve.open(JournalDirectives.of(config), isFull -> {
+    void reserveDiskSpace() {
+        diskReserve.open(JournalDirectives.of(config), isFull -> {
             if (isFull) {
                 dispatch.pauses.begin(ServingState.DISK_FULL);
             } else {
@@ -122,8 +124,8 @@ final class PersistenceParts implements AutoCloseable {
         return recovery;
     }
 
-    SnapshotStarter snapshots() {
-        return snapshots;
+    SnapshotStarter snapshotStarter() {
+        return snapshotStarter;
     }
 
     Rewriter rewriter() {
@@ -134,30 +136,30 @@ final class PersistenceParts implements AutoCloseable {
         return saver;
     }
 
-    List<Family> commands() {
+    List<Family> createCommandFamilies() {
         return List.of(
                 new PersistenceCommands(rewriter, saver, Thread::startVirtualThread),
-                new DumpCommands(() -> saver.version()));
+                new DumpCommands(() -> saver.rdbVersion()));
     }
 
     /// For DEBUG RELOAD and DEBUG LOADAOF.
-    Reload reload() {
+    Reload createReload() {
         return new Reload(
                 state,
                 keyspace,
                 dispatch.appliers,
                 recovery,
                 rewriter,
-                snapshots,
+                snapshotStarter,
                 () -> JournalDirectives.of(config).directory());
     }
 
-    InfoSection section() {
-        return new PersistenceSection(state, journal, recovery, rewriter, saver, space);
+    InfoSection createInfoSection() {
+        return new PersistenceSection(state, journal, recovery, rewriter, saver, diskSpace);
     }
 
-    DiskSpace space() {
-        return space;
+    DiskSpace diskSpace() {
+        return diskSpace;
     }
 
     /// All acknowledged writes are in the append-only file afterwards, if there is one.
@@ -167,7 +169,7 @@ final class PersistenceParts implements AutoCloseable {
     public void close() throws IOException {
         rewriter.close();
         saver.close();
-        try (reserve) {
+        try (diskReserve) {
             recovery.close();
         }
     }

@@ -17,7 +17,7 @@ import java.io.IOException;
 /// The parts that send data to other nodes and receive it from them: replication within the shard, and MIGRATE.
 final class ReplicationParts {
     /// This node, as it announces itself to other nodes.
-    final NodeEntry announced;
+    final NodeEntry announcedNode;
 
     final ShardMember member;
     final KeyMigrator migrator;
@@ -38,7 +38,7 @@ final class ReplicationParts {
             throws IOException {
         var config = core.config();
         var identity = storage.identity;
-        announced = announcement(config, identity.nodeId(), storage.stateDirectory);
+        announcedNode = createAnnouncement(config, identity.nodeId(), storage.stateDirectory);
         var data = new LocalData(
                 core.state(),
                 core.keyspace(),
@@ -47,19 +47,19 @@ final class ReplicationParts {
                 core.commands(),
                 dispatch.dispatchers,
                 dispatch.appliers,
-                observers.all,
+                observers.keyspaceObservers,
                 observers.keyWaits,
                 dispatch.pauses,
                 dispatch.evictions,
                 maintenance.expirer,
-                persistence.snapshots(),
+                persistence.snapshotStarter(),
                 persistence.recovery(),
                 persistence.rewriter(),
                 persistence.saver(),
                 MonotonicClock.SYSTEM);
         member = new ShardMember(
                 identity,
-                new ShardMember.Address(announced.getHost(), announced.getPort(), announced.getPeerPort()),
+                new ShardMember.Address(announcedNode.getHost(), announcedNode.getPort(), announcedNode.getPeerPort()),
                 peers.channels,
                 peers.tls,
                 data,
@@ -91,7 +91,7 @@ final class ReplicationParts {
         member.onPublication(message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forward));
     }
 
-    private static NodeEntry announcement(Config config, String nodeId, StateDirectory stateDirectory)
+    private static NodeEntry createAnnouncement(Config config, String nodeId, StateDirectory stateDirectory)
             throws IOException {
         try {
             return NodeAnnouncement.of(config, nodeId, stateDirectory.path());

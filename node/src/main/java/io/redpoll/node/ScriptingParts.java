@@ -34,11 +34,11 @@ final class ScriptingParts implements AutoCloseable {
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
         evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);
         functionCommands = new FunctionCommands(
-                scripts, functions, FunctionPayload::write, FunctionPayload::read, memoryBytesMax, timer);
+                scripts, functions, FunctionPayload::write, FunctionPayload::forEachLibrary, memoryBytesMax, timer);
     }
 
     /// Saves the libraries of functions in snapshots, and loads them.
-    LibraryStorage libraries() {
+    LibraryStorage createLibraryStorage() {
         return new LibraryStorage(scripts, functions);
     }
 
@@ -54,7 +54,7 @@ final class ScriptingParts implements AutoCloseable {
         return cache;
     }
 
-    List<Family> commands() {
+    List<Family> commandFamilies() {
         return List.of(evalCommands, functionCommands);
     }
 

@@ -29,19 +29,19 @@ final class StateDirectory implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(StateDirectory.class.getName());
 
     /// Locked by the node that uses the directory. It contains the node's port.
-    private static final String LOCK = "node.lock";
+    private static final String LOCK_FILE_NAME = "node.lock";
 
-    private static final long END_NS_MAX = TimeUnit.SECONDS.toNanos(5);
-    private static final long PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long LOCK_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long LOCK_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     private final Path path;
 
     /// Null if the file system has no locks.
-    private final @Nullable FileChannel lock;
+    private final @Nullable FileChannel lockFile;
 
-    private StateDirectory(Path path, @Nullable FileChannel lock) {
+    private StateDirectory(Path path, @Nullable FileChannel lockFile) {
         this.path = path;
-        this.lock = lock;
+        this.lockFile = lockFile;
     }
 
     /// Locks the node's directory. Waits a few seconds if a process with the same port is still shutting down.
@@ -61,7 +61,7 @@ final class StateDirectory implements AutoCloseable {
         }
         var own = directory.resolve("node-" + port);
         var opened = Files.exists(own) ? null : lock(directory, port);
-        if (opened == null && !isUsedFor(port, directory)) {
+        if (opened == null && !wasLastLockedByPort(port, directory)) {
             opened = lock(own, port);
         }
         if (opened == null) {
@@ -75,15 +75,15 @@ final class StateDirectory implements AutoCloseable {
         Files.createDirectories(path);
         long beganNs = System.nanoTime();
         var opened = tryLock(path, port);
-        while (opened == null && isUsedFor(port, path) && System.nanoTime() - beganNs < END_NS_MAX) {
-            LockSupport.parkNanos(PAUSE_NS);
+        while (opened == null && wasLastLockedByPort(port, path) && System.nanoTime() - beganNs < LOCK_WAIT_NS_MAX) {
+            LockSupport.parkNanos(LOCK_RETRY_NS);
             opened = tryLock(path, port);
         }
         return opened;
     }
 
     private static @Nullable StateDirectory tryLock(Path path, int port) throws IOException {
-        var file = FileChannel.open(path.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        var file = FileChannel.open(path.resolve(LOCK_FILE_NAME), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
         FileLock held;
         try {
             held = file.tryLock();
@@ -106,8 +106,8 @@ final class StateDirectory implements AutoCloseable {
     }
 
     /// Whether the last node that locked the directory has this port.
-    private static boolean isUsedFor(int port, Path path) throws IOException {
-        var lock = path.resolve(LOCK);
+    private static boolean wasLastLockedByPort(int port, Path path) throws IOException {
+        var lock = path.resolve(LOCK_FILE_NAME);
         return Files.exists(lock) && Files.readString(lock).equals(Integer.toString(port));
     }
 
@@ -117,8 +117,8 @@ final class StateDirectory implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        if (lock != null) {
-            lock.close();
+        if (lockFile != null) {
+            lockFile.close();
         }
     }
 }

@@ -27,22 +27,22 @@ final class StorageParts {
     /// The value of `dir` at the start.
     final Path dataDirectory;
 
-    final DiskReserve reserve;
+    final DiskReserve diskReserve;
     final Disk disk;
     final SecureRandom random;
     final StateDirectory stateDirectory;
     final NodeIdentity identity;
 
     /// @throws IOException if the node's directory cannot be used
-    StorageParts(Config config, Disk device, Slab slab, Clock clock) throws IOException {
+    StorageParts(Config config, Disk rawDisk, Slab slab, Clock clock) throws IOException {
         this.slab = slab;
         keyspaceConfig = KeyspaceDirectives.createLiveConfig(config);
         keyspace = new Keyspace(keyspaceConfig, slab, clock);
         var journalConfig = JournalDirectives.of(config);
         journal = new Journal(journalConfig);
         dataDirectory = journalConfig.directory();
-        reserve = new DiskReserve(device, journal.file());
-        disk = new ReservingDisk(device, reserve);
+        diskReserve = new DiskReserve(rawDisk, journal.file());
+        disk = new ReservingDisk(rawDisk, diskReserve);
         random = new SecureRandom();
         stateDirectory = StateDirectory.open(config);
         identity = NodeIdentity.open(stateDirectory.path(), disk, random);

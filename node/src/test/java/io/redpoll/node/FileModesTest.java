@@ -29,7 +29,7 @@ class FileModesTest {
 
     @Test
     @Rotates
-    void filesWithDataOrSecretsAreClosedToOtherUsers() throws IOException {
+    void filesWithDataOrSecretsAreUnreadableByOtherUsers() throws IOException {
         try (var node = start("--appendonly", "yes", "--audit-log", "audit.json");
                 var client = new RespClient(node.port())) {
             client.ask("SET k v");

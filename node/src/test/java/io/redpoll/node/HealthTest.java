@@ -56,7 +56,7 @@ class HealthTest {
     }
 
     @Test
-    void aNodeThatLoadsIsAliveAndNotReady() throws Exception {
+    void loadingNodeIsAliveButNotReady() throws Exception {
         try (var before = TestServers.start(Disk.system(), directory, this::fail, "--appendonly", "yes");
                 var peer = new RespClient(before.port())) {
             assertEquals("+OK", peer.ask("SET k v"));

@@ -53,7 +53,7 @@ class Ipv6Test {
     /// A firewall may have rules for only one of the protocols.
     @ParameterizedTest
     @CsvSource({"0.0.0.0, ::1", "*, ::1", "::, 127.0.0.1"})
-    void allAddressesOfOneProtocolDoNotOpenTheOther(String bind, String other) {
+    void wildcardBindOfOneIpVersionDoesNotListenOnTheOther(String bind, String other) {
         try (var node = TestServers.startEverywhere("--requirepass", "hush", "--bind", bind)) {
             assertThrows(ConnectException.class, () -> new Socket(InetAddress.ofLiteral(other), node.port()).close());
         }

@@ -48,7 +48,7 @@ class MainTest {
 
     /// Scripts look for `v=`.
     @Test
-    void theVersionIsPrintedAsRedisDoes() throws IOException, InterruptedException {
+    void versionOutputMatchesRedis() throws IOException, InterruptedException {
         int directives = NodeProgram.COMMAND.indexOf("--bind");
         var words = new ArrayList<>(NodeProgram.COMMAND.subList(0, directives));
         words.add("--version");
@@ -88,7 +88,7 @@ class MainTest {
     }
 
     @Test
-    void whileTheDataLoadsWritesGetLoadingAndASignalEndsWithZero() throws IOException, InterruptedException {
+    void loadingNodeRefusesWritesAndExitsWithZeroOnSignal() throws IOException, InterruptedException {
         int port = Ports.take();
         var log = directory.resolve("log");
         var process = startEndlessLoad(port, "no one");
@@ -218,7 +218,7 @@ class MainTest {
     }
 
     @Test
-    void aServerStartsWithoutItsPidFileAndStaysIfItCannotSave() throws IOException {
+    void serverStartsWithoutPidFileAndKeepsRunningIfSaveFails() throws IOException {
         try (var node = new NodeProcess(directory, "--pidfile", "/not/there/x.pid", "--save", "100 1");
                 var peer = new RespClient(node.port)) {
             assertTrue(node.log().contains("/not/there/x.pid"));

@@ -33,7 +33,7 @@ class MonitoringPortTest {
     private final int port = Ports.take();
 
     @Test
-    void metricsHaveTheNamesThatDashboardsKnow() throws Exception {
+    void metricNamesMatchExistingDashboards() throws Exception {
         try (var node = TestServers.start("--metrics-port", "" + port);
                 var peer = new RespClient(node.port())) {
             peer.ask("SET k v");
@@ -142,7 +142,7 @@ class MonitoringPortTest {
     }
 
     @Test
-    void metricsCanNeedAPasswordAndHealthDoesNot() throws Exception {
+    void passwordProtectsMetricsButNotHealthChecks() throws Exception {
         try (var _ = TestServers.start("--metrics-port", "" + port, "--metrics-password", "secret")) {
             assertEquals(401, get("/metrics").statusCode());
             assertEquals(200, get("/health/live").statusCode());

@@ -83,7 +83,7 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void theClassesAreFound() {
+    void dependencyScanFindsClasses() {
         assertFalse(CLASSES.isEmpty());
         assertEquals("store", packageOf(CLASSES.get("io.redpoll.node.store.Keyspace")));
     }
@@ -100,7 +100,7 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void theStoreKnowsNeitherRespNorNetty() {
+    void storeDependsOnNeitherRespNorNetty() {
         noClasses()
                 .that()
                 .resideInAnyPackage(ROOT + ".store..", ROOT + ".memory..")
@@ -174,7 +174,7 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void onlyTheClockReadsTheTimeOfDay() {
+    void onlyClockReadsWallClockTime() {
         noClasses()
                 .that()
                 .doNotHaveFullyQualifiedName("io.redpoll.node.metrics.Clock")
@@ -235,7 +235,7 @@ class PackageDependenciesTest {
     /// The JDK needs quadratic time for a long word with a Greek sigma. Redis changes only the case of ASCII
     /// letters.
     @Test
-    void onlyAsciiLettersChangeTheirCase() {
+    void caseConversionIsAsciiOnly() {
         noClasses()
                 .should()
                 .callMethod(String.class, "toLowerCase", Locale.class)

@@ -78,7 +78,7 @@ class SystemdTest {
 
     /// A name in the abstract namespace, as used in containers.
     @Test
-    void theSocketNeedNotBeAFile() throws Exception {
+    void abstractNotifySocketIsSupported() throws Exception {
         var name = "redpoll-test-" + ProcessHandle.current().pid();
         listen("\0" + name);
         var node = start("@" + name);

@@ -79,7 +79,15 @@ public final class TestDispatch implements AutoCloseable {
 
     public Expirer newExpirer(MonotonicClock time) {
         return new Expirer(
-                state, keyspace, journal, clock, counters, parts.logs.latencyEvents, observers, parts.evictions, time);
+                state,
+                keyspace,
+                journal,
+                clock,
+                counters,
+                parts.commandLogs.latencyEvents,
+                observers,
+                parts.evictions,
+                time);
     }
 
     public ServingState state() {

@@ -98,7 +98,7 @@ class TidyTest {
     }
 
     @Test
-    void everyDirectiveThatDoesSomethingIsDescribed() {
+    void everyEffectiveDirectiveIsDocumented() {
         var described = text(ROOT.resolve("docs/configuration.md"));
         var missing = files(".java")
                 .filter(file -> file.toString().contains("/src/main/java/io/redpoll/node/config/"))
@@ -137,7 +137,7 @@ class TidyTest {
     /// Checks the errors and log lines in the first column of docs/troubleshooting.md. Variable parts are written as
     /// `…`.
     @Test
-    void explainedMessagesExist() {
+    void documentedMessagesExistInTheCode() {
         var sources = files(".java")
                 .filter(file -> file.toString().contains("/src/main/java/"))
                 .map(file -> text(file).replaceAll("\"\\s*\\+\\s*\"", "").replace("''", "'"))
@@ -194,7 +194,7 @@ class TidyTest {
     }
 
     @Test
-    void wordingIsUsual() {
+    void textUsesStandardTerminology() {
         var found = new TreeSet<String>();
         Stream.of(".java", ".proto", ".md", ".yaml", ".py")
                 .flatMap(TidyTest::files)
@@ -221,7 +221,7 @@ class TidyTest {
     }
 
     @Test
-    void everyTodoHasAName() {
+    void everyTodoHasAnOwner() {
         var unowned = Stream.of(".java", ".proto", ".md", ".xml", ".sh", ".py")
                 .flatMap(TidyTest::files)
                 .filter(file -> UNOWNED.matcher(text(file)).find())

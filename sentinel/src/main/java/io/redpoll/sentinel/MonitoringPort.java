@@ -32,14 +32,14 @@ final class MonitoringPort implements AutoCloseable {
                 "alive",
                 () -> loops.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s"));
         http.addHealthCheck("/health/ready", "ready", this::notReady);
-        metrics.add(this::ownState);
+        metrics.addCollector(this::ownState);
         http.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
     }
 
     /// Adds the metrics and health checks that are available once the sentinel has started.
     void watch(ControlPlane started, SentinelRespServer resp) {
-        metrics.add(new InfoMetrics(resp::info));
-        metrics.add(new SentinelMetrics(started, resp));
+        metrics.addCollector(new InfoMetrics(resp::info));
+        metrics.addCollector(new SentinelMetrics(started, resp));
         plane = started;
     }
 

@@ -57,7 +57,7 @@ public final class Sentinel implements AutoCloseable {
 
     /// Texts that the program prints instead of starting the server, keyed by the first command-line argument.
     private static final Map<String, String> HELP_TEXTS =
-            Map.of("-v", Version.LINE, "--version", Version.LINE, "-h", USAGE, "--help", USAGE);
+            Map.of("-v", Version.VERSION_LINE, "--version", Version.VERSION_LINE, "-h", USAGE, "--help", USAGE);
 
     private final @Nullable MonitoringPort monitoring;
     private final TlsContext tls = new TlsContext();

@@ -75,20 +75,20 @@ public final class BloomFilterType implements ModuleType {
     public void save(long root, ModuleOutput out) {
         var filter = new BloomFilter(root);
         var layout = filter.layout();
-        out.unsigned(layout.itemCount());
-        out.unsigned(layout.subFilters().size());
-        out.unsigned(layout.optionFlags());
-        out.unsigned(layout.expansion());
+        out.writeUnsigned(layout.itemCount());
+        out.writeUnsigned(layout.subFilters().size());
+        out.writeUnsigned(layout.optionFlags());
+        out.writeUnsigned(layout.expansion());
         long offset = 0;
         for (var subFilter : layout.subFilters()) {
-            out.unsigned(subFilter.capacity());
-            out.real(subFilter.errorRate());
-            out.unsigned(subFilter.hashCount());
-            out.real(subFilter.bitsPerItem());
-            out.unsigned(subFilter.bitCount());
-            out.unsigned(0);
-            out.string(filter.bitsFrom(offset));
-            out.unsigned(subFilter.itemCount());
+            out.writeUnsigned(subFilter.capacity());
+            out.writeDouble(subFilter.errorRate());
+            out.writeUnsigned(subFilter.hashCount());
+            out.writeDouble(subFilter.bitsPerItem());
+            out.writeUnsigned(subFilter.bitCount());
+            out.writeUnsigned(0);
+            out.writeString(filter.bitsFrom(offset));
+            out.writeUnsigned(subFilter.itemCount());
             offset += subFilter.bitArrayBytes();
         }
     }

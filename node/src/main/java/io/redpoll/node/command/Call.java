@@ -213,8 +213,8 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// @return a buffer that the caller must release
     public ByteBuf takeRequest() {
         if (requests != null && !requests.isInline(requestIndex)) {
-            var kept =
-                    session.connection().retain(requests.startAddress(requestIndex), requests.endAddress(requestIndex));
+            var kept = session.connection()
+                    .retainRequest(requests.startAddress(requestIndex), requests.endAddress(requestIndex));
             if (kept != null) {
                 return kept;
             }

@@ -280,7 +280,7 @@ final class Workers implements Offloader, AutoCloseable {
             isBlocked = !isCancelled;
             if (isBlocked) {
                 session.replaceWait(wait);
-                session.connection().resume(); // which closes it if its input has ended
+                session.connection().resumeRequests(); // which closes it if its input has ended
                 var error = errorIfBlocked;
                 if (error != null) {
                     wait.unblock(error);

@@ -10,7 +10,7 @@ final class CommandLogReply {
     private CommandLogReply() {}
 
     /// The argument for the number of entries: −1 means all.
-    static long countAt(Call call, int index) {
+    static long parseCount(Call call, int index) {
         long count = call.at(index).isLong() ? call.at(index).toLong() : -2;
         if (count < -1) {
             throw COUNT_BELOW_MINUS_ONE;
@@ -20,7 +20,7 @@ final class CommandLogReply {
 
     /// Replies with an array that has, for each entry, an array of: id, time in seconds since 1970, microseconds or
     /// bytes, arguments, client, and the client's name.
-    static void latest(Call call, CommandLog log, long count) {
+    static void replyLatestEntries(Call call, CommandLog log, long count) {
         var reply = call.reply();
         var entries = log.latest(count);
         reply.array(entries.size());

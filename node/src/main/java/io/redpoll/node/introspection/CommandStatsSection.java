@@ -9,12 +9,12 @@ import java.util.function.Supplier;
 
 /// INFO commandstats: how often each command ran, and how long it took.
 public final class CommandStatsSection implements InfoSection {
-    private final Supplier<CommandTable> table;
+    private final Supplier<CommandTable> commandTable;
     private final Counters counters;
 
-    /// @param table supplies the command table, which is complete by the time INFO is called
-    public CommandStatsSection(Supplier<CommandTable> table, Counters counters) {
-        this.table = table;
+    /// @param commandTable supplies the command table, which is complete by the time INFO is called
+    public CommandStatsSection(Supplier<CommandTable> commandTable, Counters counters) {
+        this.commandTable = commandTable;
         this.counters = counters;
     }
 
@@ -30,7 +30,7 @@ public final class CommandStatsSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        for (var command : table.get().allCommands()) {
+        for (var command : commandTable.get().allCommands()) {
             var sum = counters.sumForCommand(command.id());
             if (!sum.isEmpty()) {
                 long us = sum.totalNs() / 1000;

@@ -38,29 +38,29 @@ import java.util.logging.Logger;
 public final class DebugCommands implements Family {
     private static final Logger LOG = Logger.getLogger(DebugCommands.class.getName());
 
-    private final Supplier<ProtectedCommandAccess> allowed;
+    private final Supplier<ProtectedCommandAccess> accessPolicy;
     private final Keyspace keyspace;
     private final AtomicBoolean scriptsMayDebug;
     private final Expirer expirer;
-    private final Reload reload;
+    private final Reload reloader;
     private final Inspector inspector;
-    private final Populate populate;
+    private final Populate populator;
 
     /// @param scriptsMayDebug set by DEBUG SET-DISABLE-DENY-SCRIPTS
     public DebugCommands(
-            Supplier<ProtectedCommandAccess> allowed,
+            Supplier<ProtectedCommandAccess> accessPolicy,
             Keyspace keyspace,
             InternalClients internalClients,
             AtomicBoolean scriptsMayDebug,
             Expirer expirer,
-            Reload reload) {
-        this.allowed = allowed;
+            Reload reloader) {
+        this.accessPolicy = accessPolicy;
         this.keyspace = keyspace;
         this.scriptsMayDebug = scriptsMayDebug;
         this.expirer = expirer;
-        this.reload = reload;
+        this.reloader = reloader;
         this.inspector = new Inspector(keyspace);
-        this.populate = new Populate(internalClients);
+        this.populator = new Populate(internalClients);
     }
 
     @Override
@@ -77,18 +77,19 @@ public final class DebugCommands implements Family {
     /// Replies as Redis does for each subcommand (debug.c). Subcommands that would crash the process, or that need
     /// Redis's allocator, are refused.
     void debug(Call call) {
-        if (!allowed.get()
+        if (!accessPolicy
+                .get()
                 .allowsClient(isLocal(
                         call.session().delegation().client().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
         var word = Ascii.toLowerCase(call.at(1).toString());
         boolean known = switch (call.count()) {
-            case 2 -> withoutArgument(word, call);
-            case 3 -> withOne(word, call);
+            case 2 -> tryRunWithoutArguments(word, call);
+            case 3 -> tryRunWithOneArgument(word, call);
             default -> false;
         };
-        if (!known && !withAny(word, call)) {
+        if (!known && !tryRunWithAnyArguments(word, call)) {
             throw CommandException.subcommandSyntaxError("debug", call.at(1).toString());
         }
     }
@@ -97,17 +98,17 @@ public final class DebugCommands implements Family {
         return address.startsWith("127.") || address.startsWith("[0:0:0:0:0:0:0:1]") || address.startsWith("/");
     }
 
-    private boolean withoutArgument(String word, Call call) {
-        switch (word) {
+    private boolean tryRunWithoutArguments(String subcommand, Call call) {
+        switch (subcommand) {
             case "help" -> DebugHelp.write(call.reply());
             case "digest" -> {
                 moveToWorker(call);
-                call.reply().simple(inspector.digestOfAll());
+                call.reply().simple(inspector.digestOfAllData());
             }
             case "structsize" -> call.reply().bulk("bits:64 record-header:8 bucket:64 table-entry:8 ");
             case "loadaof" -> {
                 moveToWorker(call);
-                reload(call, true);
+                reloadData(call, true);
                 LOG.log(Level.WARNING, "Append Only File loaded by DEBUG LOADAOF");
             }
             default -> {
@@ -117,9 +118,9 @@ public final class DebugCommands implements Family {
         return true;
     }
 
-    private boolean withOne(String word, Call call) {
+    private boolean tryRunWithOneArgument(String subcommand, Call call) {
         var argument = call.at(2);
-        switch (word) {
+        switch (subcommand) {
             case "sleep" -> sleep(call, argument);
             case "set-active-expire" -> {
                 expirer.setActiveExpiry(!argument.is("0"));
@@ -137,23 +138,23 @@ public final class DebugCommands implements Family {
             }
             case "error" -> throw new CommandException(argument.toString());
             case "protocol" -> DebugReplies.write(argument, call.reply());
-            case "object" -> object(call, argument);
+            case "object" -> replyDebugObject(call, argument);
             case "listpack" -> {
                 requireEncoding(call, argument, List.of("listpack"), "Not a listpack encoded object.");
-                call.reply().simple(describe(call, argument));
+                call.reply().simple(describeKey(call, argument));
             }
             case "quicklist" -> {
                 requireEncoding(call, argument, List.of("quicklist"), "Not a quicklist encoded object.");
-                call.reply().simple(describe(call, argument));
+                call.reply().simple(describeKey(call, argument));
             }
-            case "htstats" -> htstats(call);
+            case "htstats" -> replyHtstats(call);
             case "htstats-key" -> {
                 requireEncoding(
                         call,
                         argument,
                         List.of("hashtable", "skiplist"),
                         "The value stored at the specified key is not represented using an hash table");
-                call.reply().verbatim("txt", describe(call, argument) + "\n");
+                call.reply().verbatim("txt", describeKey(call, argument) + "\n");
             }
             default -> {
                 return false;
@@ -162,12 +163,12 @@ public final class DebugCommands implements Family {
         return true;
     }
 
-    private boolean withAny(String word, Call call) {
-        switch (word) {
+    private boolean tryRunWithAnyArguments(String subcommand, Call call) {
+        switch (subcommand) {
             case "reload" -> {
                 requireReloadOptions(call);
                 moveToWorker(call);
-                reload(call, false);
+                reloadData(call, false);
                 LOG.log(Level.WARNING, "DB reloaded by DEBUG RELOAD");
             }
             case "digest-value" -> digestValues(call);
@@ -176,7 +177,7 @@ public final class DebugCommands implements Family {
                     return false;
                 }
                 moveToWorker(call);
-                populate.run(call);
+                populator.run(call);
             }
             case "stringmatch-len" -> {
                 if (call.count() != 4) {
@@ -208,7 +209,8 @@ public final class DebugCommands implements Family {
                     "drop-cluster-packet-filter",
                     "clusterlink",
                     "change-repl-id" ->
-                throw CommandException.error("DEBUG " + Ascii.toUpperCase(word) + " is not supported by this server");
+                throw CommandException.error(
+                        "DEBUG " + Ascii.toUpperCase(subcommand) + " is not supported by this server");
             default -> {
                 return false;
             }
@@ -235,12 +237,12 @@ public final class DebugCommands implements Family {
         }
     }
 
-    private void reload(Call call, boolean appendOnlyFile) {
+    private void reloadData(Call call, boolean appendOnlyFile) {
         try {
             if (appendOnlyFile) {
-                reload.throughAppendOnlyFile();
+                reloader.reloadViaAppendOnlyFile();
             } else {
-                reload.throughFile();
+                reloader.reloadViaTemporaryFile();
             }
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "The data was not reloaded", e);
@@ -273,9 +275,9 @@ public final class DebugCommands implements Family {
         }
     }
 
-    private void object(Call call, Slice key) {
+    private void replyDebugObject(Call call, Slice key) {
         moveToWorker(call);
-        var text = describe(call, key);
+        var text = describeKey(call, key);
         if (text.isEmpty()) {
             throw NO_SUCH_KEY;
         }
@@ -283,7 +285,7 @@ public final class DebugCommands implements Family {
     }
 
     /// The reply of DEBUG OBJECT. As in Redis, an expired key is still described until it is removed from memory.
-    private String describe(Call call, Slice key) {
+    private String describeKey(Call call, Slice key) {
         return inspector.inspect(
                 call.session().db(),
                 key,
@@ -291,7 +293,7 @@ public final class DebugCommands implements Family {
                 access -> DebugObject.describe(access, key, call.nowMs()));
     }
 
-    private void requireEncoding(Call call, Slice key, List<String> encodings, String otherwise) {
+    private void requireEncoding(Call call, Slice key, List<String> encodings, String errorMessage) {
         moveToWorker(call);
         var encoding = inspector.inspect(
                 call.session().db(),
@@ -302,11 +304,11 @@ public final class DebugCommands implements Family {
             throw NO_SUCH_KEY;
         }
         if (!encodings.contains(encoding)) {
-            throw CommandException.error(otherwise);
+            throw CommandException.error(errorMessage);
         }
     }
 
-    private void htstats(Call call) {
+    private void replyHtstats(Call call) {
         if (!call.at(2).isLong()) {
             throw NOT_AN_INTEGER;
         }

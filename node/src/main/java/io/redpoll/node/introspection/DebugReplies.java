@@ -21,11 +21,11 @@ final class DebugReplies {
             case "null" -> reply.nil();
             case "array" -> {
                 reply.array(3);
-                numbers(reply);
+                writeThreeIntegers(reply);
             }
             case "set" -> {
                 reply.set(3);
-                numbers(reply);
+                writeThreeIntegers(reply);
             }
             case "map" -> {
                 reply.map(3);
@@ -61,7 +61,7 @@ final class DebugReplies {
         }
     }
 
-    private static void numbers(RespWriter reply) {
+    private static void writeThreeIntegers(RespWriter reply) {
         for (int i = 0; i < 3; i++) {
             reply.integer(i);
         }

@@ -20,13 +20,13 @@ import java.util.HexFormat;
 /// Unordered elements are combined by exclusive or; ordered ones are mixed in, so that each step depends on the
 /// previous ones. The encoding of a value does not matter.
 final class Digest {
-    private static final byte[] EXPIRES = "!!expire!!".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] EXPIRY_MARKER = "!!expire!!".getBytes(StandardCharsets.US_ASCII);
 
-    private static final byte[] FIELD_EXPIRES = "!!hexpire!!".getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] FIELD_EXPIRY_MARKER = "!!hexpire!!".getBytes(StandardCharsets.US_ASCII);
 
-    private static final int PART_BYTES = 64 * 1024;
+    private static final int HASH_CHUNK_BYTES = 64 * 1024;
 
-    private final byte[] sum = new byte[20];
+    private final byte[] digestBytes = new byte[20];
     private final MessageDigest sha1;
 
     Digest() {
@@ -38,36 +38,36 @@ final class Digest {
     }
 
     /// Hashes the bytes in parts, because a value may be larger than the heap.
-    private void add(Slice bytes) {
+    private void xorHashOf(Slice bytes) {
         var part = new Slice();
-        for (int from = 0; from < bytes.length(); from += PART_BYTES) {
-            part.point(bytes.address() + from, Math.min(PART_BYTES, bytes.length() - from));
-            sha1.update(part.toBytes(PART_BYTES));
+        for (int from = 0; from < bytes.length(); from += HASH_CHUNK_BYTES) {
+            part.point(bytes.address() + from, Math.min(HASH_CHUNK_BYTES, bytes.length() - from));
+            sha1.update(part.toBytes(HASH_CHUNK_BYTES));
         }
-        addHash(sha1.digest());
+        xorIn(sha1.digest());
     }
 
-    private void add(byte[] bytes) {
-        addHash(sha1.digest(bytes));
+    private void xorHashOf(byte[] bytes) {
+        xorIn(sha1.digest(bytes));
     }
 
-    private void addHash(byte[] hash) {
-        for (int i = 0; i < sum.length; i++) {
-            sum[i] ^= hash[i];
+    private void xorIn(byte[] hash) {
+        for (int i = 0; i < digestBytes.length; i++) {
+            digestBytes[i] ^= hash[i];
         }
     }
 
-    private void add(Digest other) {
-        add(other.sum);
+    private void xorHashOf(Digest other) {
+        xorHashOf(other.digestBytes);
     }
 
     private void mix(byte[] bytes) {
-        add(bytes);
+        xorHashOf(bytes);
         rehash();
     }
 
     private void mix(Slice bytes) {
-        add(bytes);
+        xorHashOf(bytes);
         rehash();
     }
 
@@ -76,47 +76,47 @@ final class Digest {
     }
 
     private void rehash() {
-        System.arraycopy(sha1.digest(sum), 0, sum, 0, sum.length);
+        System.arraycopy(sha1.digest(digestBytes), 0, digestBytes, 0, digestBytes.length);
     }
 
-    private void string(Slice value, long expiresAtMs) {
+    private void mixString(Slice value, long expiresAtMs) {
         mix(Type.STRING);
         mix(value);
-        expiry(expiresAtMs);
+        addExpiryMarker(expiresAtMs);
     }
 
-    private void elements(ElementIterator value, long expiresAtMs) {
+    private void mixNonStringValue(ElementIterator value, long expiresAtMs) {
         mix(value.type());
         var module = value.moduleType();
         if (module != null) {
             module.save(value.moduleRoot(), new ModuleItems());
         } else if (value.type() == Type.STREAM) {
-            stream(value.stream());
+            mixStream(value.stream());
         } else {
-            collection(value);
+            mixCollection(value);
         }
-        expiry(expiresAtMs);
+        addExpiryMarker(expiresAtMs);
     }
 
-    private void collection(ElementIterator value) {
+    private void mixCollection(ElementIterator value) {
         while (value.next()) {
             switch (value.type()) {
                 case Type.LIST -> mix(value.name());
-                case Type.SET -> add(value.name());
+                case Type.SET -> xorHashOf(value.name());
                 case Type.HASH -> {
                     var field = new Digest();
                     field.mix(value.name());
                     field.mix(value.value());
                     if (value.fieldExpiresAtMs() != Strings.NO_EXPIRY) {
-                        field.add(FIELD_EXPIRES);
+                        field.xorHashOf(FIELD_EXPIRY_MARKER);
                     }
-                    add(field);
+                    xorHashOf(field);
                 }
                 case Type.SORTED_SET -> {
                     var member = new Digest();
                     member.mix(value.name());
-                    member.mix(text(value.score()));
-                    add(member);
+                    member.mix(formatScore(value.score()));
+                    xorHashOf(member);
                 }
                 default -> throw CommandException.error("DEBUG has no digest for values of type " + value.type());
             }
@@ -125,23 +125,23 @@ final class Digest {
 
     private final class ModuleItems implements ModuleOutput {
         @Override
-        public void unsigned(long value) {
+        public void writeUnsigned(long value) {
             mix(ByteBuffer.allocate(Long.BYTES).putLong(value).array());
         }
 
         @Override
-        public void real(double value) {
-            unsigned(Double.doubleToLongBits(value));
+        public void writeDouble(double value) {
+            writeUnsigned(Double.doubleToLongBits(value));
         }
 
         @Override
-        public void string(Slice value) {
+        public void writeString(Slice value) {
             mix(value);
         }
     }
 
     /// Digests the entries of a stream, but not its groups, as in Redis.
-    private void stream(StreamContent stream) {
+    private void mixStream(StreamContent stream) {
         for (var entries = stream.entries(); entries.next(); ) {
             mix(entries.idText().toString().replace('-', '.').getBytes(StandardCharsets.US_ASCII));
             while (entries.nextField()) {
@@ -153,19 +153,19 @@ final class Digest {
 
     /// Formats a score as `printf("%.17g")` does, like Redis 7.0, so that our digests can be compared with those of
     /// Redis.
-    private static byte[] text(double score) {
+    private static byte[] formatScore(double score) {
         return Doubles.formatWithDigits(score, 17).getBytes(StandardCharsets.US_ASCII);
     }
 
-    private void expiry(long expiresAtMs) {
+    private void addExpiryMarker(long expiresAtMs) {
         if (expiresAtMs != Strings.NO_EXPIRY) {
-            add(EXPIRES);
+            xorHashOf(EXPIRY_MARKER);
         }
     }
 
     @Override
     public String toString() {
-        return HexFormat.of().formatHex(sum);
+        return HexFormat.of().formatHex(digestBytes);
     }
 
     /// Digests the value of a single key.
@@ -173,13 +173,13 @@ final class Digest {
         private final Digest digest = new Digest();
 
         @Override
-        public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-            digest.string(value, expiresAtMs);
+        public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+            digest.mixString(value, expiresAtMs);
         }
 
         @Override
-        public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            digest.elements(value, expiresAtMs);
+        public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+            digest.mixNonStringValue(value, expiresAtMs);
         }
 
         @Override
@@ -191,26 +191,26 @@ final class Digest {
     /// Digests all keys that it receives, one database after the other.
     static final class OfAll implements SnapshotSink {
         private final Digest digest = new Digest();
-        private int last = -1;
+        private int lastDatabase = -1;
 
         @Override
-        public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
             var one = begin(database, key);
-            one.string(value, expiresAtMs);
-            digest.add(one);
+            one.mixString(value, expiresAtMs);
+            digest.xorHashOf(one);
         }
 
         @Override
-        public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
             var one = begin(database, key);
-            one.elements(value, expiresAtMs);
-            digest.add(one);
+            one.mixNonStringValue(value, expiresAtMs);
+            digest.xorHashOf(one);
         }
 
         private Digest begin(int database, Slice key) {
-            if (database != last) {
+            if (database != lastDatabase) {
                 digest.mix(database);
-                last = database;
+                lastDatabase = database;
             }
             var one = new Digest();
             one.mix(key);

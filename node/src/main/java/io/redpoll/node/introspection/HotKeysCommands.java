@@ -32,15 +32,15 @@ import org.jspecify.annotations.Nullable;
 public final class HotKeysCommands implements Family {
     private static final int COUNT_DEFAULT = 10;
     private static final int COUNT_MAX = 64;
-    private static final long SECONDS_MAX = 1_000_000;
+    private static final long DURATION_SECONDS_MAX = 1_000_000;
 
-    private final AtomicReference<@Nullable HotKeys> search;
+    private final AtomicReference<@Nullable HotKeys> currentSearch;
     private final ServingState state;
     private final Clock clock;
 
-    /// @param search shared with all event loops; contains the running search
-    public HotKeysCommands(AtomicReference<@Nullable HotKeys> search, ServingState state, Clock clock) {
-        this.search = search;
+    /// @param currentSearch shared with all event loops; contains the running search
+    public HotKeysCommands(AtomicReference<@Nullable HotKeys> currentSearch, ServingState state, Clock clock) {
+        this.currentSearch = currentSearch;
         this.state = state;
         this.clock = clock;
     }
@@ -68,9 +68,9 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with OK.
     void hotkeysStart(Call call) {
-        var wanted = wanted(call);
-        var before = search.get();
-        if (isRunning(before) || !search.compareAndSet(before, new HotKeys(wanted, clock.nowMs()))) {
+        var wanted = parseSearch(call);
+        var before = currentSearch.get();
+        if (isRunning(before) || !currentSearch.compareAndSet(before, new HotKeys(wanted, clock.nowMs()))) {
             throw CommandException.error("hotkey tracking session already in progress");
         }
         if (before != null) {
@@ -83,7 +83,7 @@ public final class HotKeysCommands implements Family {
         return search != null && search.isRunning(System.nanoTime());
     }
 
-    private Search wanted(Call call) {
+    private Search parseSearch(Call call) {
         var options = call.optionsFrom(2);
         if (!options.next() || !options.is("METRICS")) {
             throw CommandException.error("METRICS parameter is required");
@@ -95,16 +95,16 @@ public final class HotKeysCommands implements Family {
         BitSet slots = null;
         while (options.next()) {
             if (options.is("COUNT")) {
-                count = (int) number(options, 1, COUNT_MAX, "COUNT must be between 1 and 64");
+                count = (int) parseLongInRange(options, 1, COUNT_MAX, "COUNT must be between 1 and 64");
             } else if (options.is("DURATION")) {
-                seconds = number(options, 1, SECONDS_MAX, "DURATION must be between 1 and 1000000");
+                seconds = parseLongInRange(options, 1, DURATION_SECONDS_MAX, "DURATION must be between 1 and 1000000");
             } else if (options.is("SAMPLE")) {
-                ratio = number(options, 1, Long.MAX_VALUE, "SAMPLE ratio must be positive");
+                ratio = parseLongInRange(options, 1, Long.MAX_VALUE, "SAMPLE ratio must be positive");
             } else if (options.is("SLOTS")) {
                 if (slots != null) {
                     throw CommandException.error("SLOTS parameter already specified");
                 }
-                slots = slots(options);
+                slots = parseSlots(options);
             } else {
                 throw CommandException.SYNTAX;
             }
@@ -112,7 +112,7 @@ public final class HotKeysCommands implements Family {
         return new Search(metrics.byTime, metrics.byBytes, count, seconds, ratio, slots);
     }
 
-    private static long number(Options options, long min, long max, String error) {
+    private static long parseLongInRange(Options options, long min, long max, String error) {
         var value = options.value();
         long number = value.isLong() ? value.toLong() : min - 1;
         if (number < min || number > max) {
@@ -125,7 +125,7 @@ public final class HotKeysCommands implements Family {
 
     /// Names of unknown metrics are skipped, because later versions may have them.
     private static Metrics metrics(Options options) {
-        long count = number(options, 1, Integer.MAX_VALUE, "METRICS count must be positive");
+        long count = parseLongInRange(options, 1, Integer.MAX_VALUE, "METRICS count must be positive");
         boolean byTime = false;
         boolean byBytes = false;
         for (long i = 0; i < count; i++) {
@@ -133,10 +133,10 @@ public final class HotKeysCommands implements Family {
                 throw CommandException.error("METRICS count does not match number of metric types provided");
             }
             if (options.is("CPU")) {
-                requireOnce(byTime, "CPU");
+                requireNotRepeated(byTime, "CPU");
                 byTime = true;
             } else if (options.is("NET")) {
-                requireOnce(byBytes, "NET");
+                requireNotRepeated(byBytes, "NET");
                 byBytes = true;
             }
         }
@@ -146,23 +146,23 @@ public final class HotKeysCommands implements Family {
         return new Metrics(byTime, byBytes);
     }
 
-    private static void requireOnce(boolean given, String metric) {
+    private static void requireNotRepeated(boolean given, String metric) {
         if (given) {
             throw CommandException.error("METRICS " + metric + " defined more than once");
         }
     }
 
-    private BitSet slots(Options options) {
+    private BitSet parseSlots(Options options) {
         if (!state.isClusterEnabled()) {
             throw CommandException.error("SLOTS parameter cannot be used in non-cluster mode");
         }
-        long count = number(options, 1, HashSlot.COUNT, "SLOTS count must be between 1 and 16384");
+        long count = parseLongInRange(options, 1, HashSlot.COUNT, "SLOTS count must be between 1 and 16384");
         if (!options.hasMore((int) count)) {
             throw CommandException.error("not enough slot numbers provided");
         }
         var slots = new BitSet(HashSlot.COUNT);
         for (long i = 0; i < count; i++) {
-            int slot = (int) number(options, 0, HashSlot.COUNT - 1, "Invalid or out of range slot");
+            int slot = (int) parseLongInRange(options, 0, HashSlot.COUNT - 1, "Invalid or out of range slot");
             if (slots.get(slot)) {
                 throw CommandException.error("duplicate slot number " + slot);
             }
@@ -182,7 +182,7 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with OK, or nil if no search is running.
     void hotkeysStop(Call call) {
-        var last = search.get();
+        var last = currentSearch.get();
         if (last == null || !isRunning(last)) {
             call.reply().nil();
             return;
@@ -199,11 +199,11 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with OK; with an error if the search is still running.
     void hotkeysReset(Call call) {
-        var last = search.get();
+        var last = currentSearch.get();
         if (isRunning(last)) {
             throw CommandException.error("hotkey tracking session in progress, stop tracking first");
         }
-        if (last != null && search.compareAndSet(last, null)) {
+        if (last != null && currentSearch.compareAndSet(last, null)) {
             last.discardRankings();
         }
         call.reply().ok();
@@ -217,7 +217,7 @@ public final class HotKeysCommands implements Family {
 
     /// Replies with an array of one map; nil if there was no search.
     void hotkeysGet(Call call) {
-        var last = search.get();
+        var last = currentSearch.get();
         var reply = call.reply();
         if (last == null) {
             reply.nil();
@@ -225,110 +225,111 @@ public final class HotKeysCommands implements Family {
         }
         reply.array(1);
         int mark = reply.size();
-        reply.insertMapHeader(mark, fields(reply, last.results()));
+        reply.insertMapHeader(mark, writeResultFields(reply, last.results()));
     }
 
     /// Writes the fields and returns how many.
-    private static int fields(RespWriter to, Found found) {
+    private static int writeResultFields(RespWriter reply, Found found) {
         var wanted = found.search();
         int count = 7;
-        field(to, "tracking-active", found.isOver() ? 0 : 1);
-        field(to, "sample-ratio", wanted.sampleRatio());
-        to.bulk("selected-slots");
-        ranges(to, wanted.slots());
+        writeField(reply, "tracking-active", found.isOver() ? 0 : 1);
+        writeField(reply, "sample-ratio", wanted.sampleRatio());
+        reply.bulk("selected-slots");
+        writeSlotRanges(reply, wanted.slots());
         if (wanted.slots() != null) {
             if (wanted.sampleRatio() > 1) {
-                field(
-                        to,
+                writeField(
+                        reply,
                         "sampled-commands-selected-slots-us",
-                        us(found.sampledCost().ns()));
+                        toMicros(found.sampledCost().ns()));
                 count++;
             }
-            field(
-                    to,
+            writeField(
+                    reply,
                     "all-commands-selected-slots-us",
-                    us(found.selectedSlotsCost().ns()));
+                    toMicros(found.selectedSlotsCost().ns()));
             count++;
         }
-        field(to, "all-commands-all-slots-us", us(found.totalCost().ns()));
+        writeField(
+                reply, "all-commands-all-slots-us", toMicros(found.totalCost().ns()));
         if (wanted.slots() != null) {
             if (wanted.sampleRatio() > 1) {
-                field(
-                        to,
+                writeField(
+                        reply,
                         "net-bytes-sampled-commands-selected-slots",
                         found.sampledCost().bytes());
                 count++;
             }
-            field(
-                    to,
+            writeField(
+                    reply,
                     "net-bytes-all-commands-selected-slots",
                     found.selectedSlotsCost().bytes());
             count++;
         }
-        field(to, "net-bytes-all-commands-all-slots", found.totalCost().bytes());
-        field(to, "collection-start-time-unix-ms", found.startedMs());
-        field(to, "collection-duration-ms", found.tookMs());
+        writeField(reply, "net-bytes-all-commands-all-slots", found.totalCost().bytes());
+        writeField(reply, "collection-start-time-unix-ms", found.startedMs());
+        writeField(reply, "collection-duration-ms", found.tookMs());
         if (wanted.ranksByTime()) {
-            field(to, "total-cpu-time-user-ms", found.cpuTime().userMs());
-            field(to, "total-cpu-time-sys-ms", found.cpuTime().systemMs());
+            writeField(reply, "total-cpu-time-user-ms", found.cpuTime().userMs());
+            writeField(reply, "total-cpu-time-sys-ms", found.cpuTime().systemMs());
             count += 2;
         }
         if (wanted.ranksByBytes()) {
-            field(to, "total-net-bytes", found.totalCost().bytes());
+            writeField(reply, "total-net-bytes", found.totalCost().bytes());
             count++;
         }
         if (wanted.ranksByTime()) {
-            ranking(to, "by-cpu-time-us", found.topKeysByTime(), 1000);
+            writeRanking(reply, "by-cpu-time-us", found.topKeysByTime(), 1000);
             count++;
         }
         if (wanted.ranksByBytes()) {
-            ranking(to, "by-net-bytes", found.topKeysByBytes(), 1);
+            writeRanking(reply, "by-net-bytes", found.topKeysByBytes(), 1);
             count++;
         }
         return count;
     }
 
-    private static long us(long ns) {
+    private static long toMicros(long ns) {
         return TimeUnit.NANOSECONDS.toMicros(ns);
     }
 
-    private static void field(RespWriter to, String name, long value) {
-        to.bulk(name);
-        to.integer(value);
+    private static void writeField(RespWriter reply, String name, long value) {
+        reply.bulk(name);
+        reply.integer(value);
     }
 
     /// Writes an array for each range of slots: its first and last slot, or just one number for a single slot.
-    private static void ranges(RespWriter to, @Nullable BitSet slots) {
+    private static void writeSlotRanges(RespWriter reply, @Nullable BitSet slots) {
         if (slots == null) {
-            to.array(1);
-            range(to, 0, HashSlot.COUNT - 1);
+            reply.array(1);
+            writeSlotRange(reply, 0, HashSlot.COUNT - 1);
             return;
         }
-        int mark = to.size();
+        int mark = reply.size();
         int count = 0;
         int last;
         for (int first = slots.nextSetBit(0); first >= 0; first = slots.nextSetBit(last + 1)) {
             last = slots.nextClearBit(first) - 1;
-            range(to, first, last);
+            writeSlotRange(reply, first, last);
             count++;
         }
-        to.insertArrayHeader(mark, count);
+        reply.insertArrayHeader(mark, count);
     }
 
-    private static void range(RespWriter to, int first, int last) {
-        to.array(first == last ? 1 : 2);
-        to.integer(first);
+    private static void writeSlotRange(RespWriter reply, int first, int last) {
+        reply.array(first == last ? 1 : 2);
+        reply.integer(first);
         if (first != last) {
-            to.integer(last);
+            reply.integer(last);
         }
     }
 
-    private static void ranking(RespWriter to, String name, List<Ranked> keys, long divisor) {
-        to.bulk(name);
-        to.array(keys.size() * 2);
+    private static void writeRanking(RespWriter reply, String name, List<Ranked> keys, long divisor) {
+        reply.bulk(name);
+        reply.array(keys.size() * 2);
         for (var each : keys) {
-            to.bulk(each.key);
-            to.integer(each.cost / divisor);
+            reply.bulk(each.key);
+            reply.integer(each.cost / divisor);
         }
     }
 

@@ -130,7 +130,7 @@ public final class InfoMetrics implements MultiCollector {
             new Metric("cluster_my_epoch", "redis_cluster_my_epoch", "The epoch of this node's shard."));
 
     /// The metrics of a replica that have the address of its master as labels.
-    private static final List<Metric> LINK = List.of(
+    private static final List<Metric> MASTER_LINK_METRICS = List.of(
             new Metric("master_link_status", "redis_master_link_up", "Whether this replica is linked to its master."),
             new Metric(
                     "master_last_io_seconds_ago",
@@ -143,7 +143,7 @@ public final class InfoMetrics implements MultiCollector {
             new Metric("slave_repl_offset", "redis_slave_repl_offset", "Position that this replica has reached."));
 
     /// The INFO fields that become the labels of `redis_instance_info`, in the same order as in redis_exporter.
-    private static final List<String> IDENTITY = List.of(
+    private static final List<String> INSTANCE_INFO_FIELDS = List.of(
             "role",
             "redis_version",
             "redpoll_version",
@@ -156,49 +156,53 @@ public final class InfoMetrics implements MultiCollector {
             "process_id",
             "master_replid");
 
-    private static final Pattern DATABASE = Pattern.compile("db([0-9]+)");
-    private static final Pattern REPLICA = Pattern.compile("slave[0-9]+");
-    private static final String COMMAND = "cmdstat_";
-    private static final String ERROR = "errorstat_";
-    private static final String LATENCY = "latency_percentiles_usec_";
+    private static final Pattern DATABASE_FIELD_PATTERN = Pattern.compile("db([0-9]+)");
+    private static final Pattern REPLICA_FIELD_PATTERN = Pattern.compile("slave[0-9]+");
+    private static final String COMMAND_FIELD_PREFIX = "cmdstat_";
+    private static final String ERROR_FIELD_PREFIX = "errorstat_";
+    private static final String LATENCY_FIELD_PREFIX = "latency_percentiles_usec_";
 
-    private final Supplier<Stream<String>> info;
+    private final Supplier<Stream<String>> infoLines;
 
-    /// @param info the lines of `INFO everything`, followed by those of CLUSTER INFO in a cluster
-    public InfoMetrics(Supplier<Stream<String>> info) {
-        this.info = info;
+    /// @param infoLines the lines of `INFO everything`, followed by those of CLUSTER INFO in a cluster
+    public InfoMetrics(Supplier<Stream<String>> infoLines) {
+        this.infoLines = infoLines;
     }
 
     @Override
     public MetricSnapshots collect() {
         var fields = new HashMap<String, String>();
-        info.get().filter(line -> line.indexOf(':') > 0).forEach(line -> {
+        infoLines.get().filter(line -> line.indexOf(':') > 0).forEach(line -> {
             // A script can put a colon into the code of an error.
-            int colon = line.startsWith(ERROR) ? line.lastIndexOf(':') : line.indexOf(':');
+            int colon = line.startsWith(ERROR_FIELD_PREFIX) ? line.lastIndexOf(':') : line.indexOf(':');
             fields.put(line.substring(0, colon), line.substring(colon + 1));
         });
         var scrape = new Scrape();
         scrape.add("redis_up", "Whether the server answers.", true);
-        scrape.add("redis_instance_info", "Version, role and system of the server, as labels.", true, identity(fields));
+        scrape.add(
+                "redis_instance_info",
+                "Version, role and system of the server, as labels.",
+                true,
+                instanceInfoLabels(fields));
         addAll(scrape, METRICS, fields);
-        addLink(scrape, fields);
+        addMasterLink(scrape, fields);
         addStartTime(scrape, fields);
         fields.forEach((field, value) -> {
-            if (DATABASE.matcher(field).matches()) {
-                addDatabase(scrape, field, parts(value));
-            } else if (REPLICA.matcher(field).matches()) {
-                addReplica(scrape, parts(value));
-            } else if (field.startsWith(COMMAND)) {
-                addCommand(scrape, field.substring(COMMAND.length()), parts(value));
-            } else if (field.startsWith(LATENCY)) {
-                addLatency(scrape, field.substring(LATENCY.length()), parts(value));
-            } else if (field.startsWith(ERROR)) {
+            if (DATABASE_FIELD_PATTERN.matcher(field).matches()) {
+                addDatabase(scrape, field, parseKeyValuePairs(value));
+            } else if (REPLICA_FIELD_PATTERN.matcher(field).matches()) {
+                addReplica(scrape, parseKeyValuePairs(value));
+            } else if (field.startsWith(COMMAND_FIELD_PREFIX)) {
+                addCommand(scrape, field.substring(COMMAND_FIELD_PREFIX.length()), parseKeyValuePairs(value));
+            } else if (field.startsWith(LATENCY_FIELD_PREFIX)) {
+                addLatency(scrape, field.substring(LATENCY_FIELD_PREFIX.length()), parseKeyValuePairs(value));
+            } else if (field.startsWith(ERROR_FIELD_PREFIX)) {
                 scrape.add(
                         "redis_errors_total",
                         "Error replies by their first word.",
-                        number(parts(value).get("count")),
+                        parseMetricValue(parseKeyValuePairs(value).get("count")),
                         "err",
-                        field.substring(ERROR.length()));
+                        field.substring(ERROR_FIELD_PREFIX.length()));
             }
         });
         return scrape.snapshots();
@@ -208,24 +212,24 @@ public final class InfoMetrics implements MultiCollector {
         for (var metric : metrics) {
             var value = fields.get(metric.field);
             if (value != null) {
-                scrape.add(metric.name, metric.help, number(value), labels);
+                scrape.add(metric.name, metric.help, parseMetricValue(value), labels);
             }
         }
     }
 
-    private static String[] identity(Map<String, String> fields) {
-        return IDENTITY.stream()
+    private static String[] instanceInfoLabels(Map<String, String> fields) {
+        return INSTANCE_INFO_FIELDS.stream()
                 .flatMap(field -> List.of(field, fields.getOrDefault(field, "")).stream())
                 .toArray(String[]::new);
     }
 
-    private static void addLink(Scrape scrape, Map<String, String> fields) {
+    private static void addMasterLink(Scrape scrape, Map<String, String> fields) {
         var host = fields.get("master_host");
         var port = fields.get("master_port");
         if (host == null || port == null) {
             return;
         }
-        addAll(scrape, LINK, fields, "master_host", host, "master_port", port);
+        addAll(scrape, MASTER_LINK_METRICS, fields, "master_host", host, "master_port", port);
         scrape.add(
                 "redis_slave_info",
                 "The master of this replica.",
@@ -239,16 +243,21 @@ public final class InfoMetrics implements MultiCollector {
     }
 
     private static void addStartTime(Scrape scrape, Map<String, String> fields) {
-        double now = Math.floor(number(fields.get("server_time_usec")) / 1e6);
+        double now = Math.floor(parseMetricValue(fields.get("server_time_usec")) / 1e6);
         scrape.add(
                 "redis_start_time_seconds",
                 "When the server was started, in seconds since 1970.",
-                now - number(fields.get("uptime_in_seconds")));
+                now - parseMetricValue(fields.get("uptime_in_seconds")));
     }
 
     private static void addDatabase(Scrape scrape, String name, Map<String, String> parts) {
-        scrape.add("redis_db_keys", "Keys of a database.", number(parts.get("keys")), "db", name);
-        scrape.add("redis_db_keys_expiring", "Keys with a time to live.", number(parts.get("expires")), "db", name);
+        scrape.add("redis_db_keys", "Keys of a database.", parseMetricValue(parts.get("keys")), "db", name);
+        scrape.add(
+                "redis_db_keys_expiring",
+                "Keys with a time to live.",
+                parseMetricValue(parts.get("expires")),
+                "db",
+                name);
     }
 
     private static void addReplica(Scrape scrape, Map<String, String> parts) {
@@ -263,18 +272,18 @@ public final class InfoMetrics implements MultiCollector {
         scrape.add(
                 "redis_connected_slave_offset_bytes",
                 "Position that a replica has acknowledged.",
-                number(parts.get("offset")),
+                parseMetricValue(parts.get("offset")),
                 labels);
         scrape.add(
                 "redis_connected_slave_lag_seconds",
                 "Seconds since a replica last acknowledged.",
-                number(parts.get("lag")),
+                parseMetricValue(parts.get("lag")),
                 labels);
     }
 
     private static void addCommand(Scrape scrape, String name, Map<String, String> parts) {
-        double calls = number(parts.get("calls"));
-        double us = number(parts.get("usec"));
+        double calls = parseMetricValue(parts.get("calls"));
+        double us = parseMetricValue(parts.get("usec"));
         scrape.add("redis_commands_total", "Calls of a command.", calls, "cmd", name);
         scrape.add(
                 "redis_commands_duration_seconds_total",
@@ -285,13 +294,13 @@ public final class InfoMetrics implements MultiCollector {
         scrape.add(
                 "redis_commands_rejected_calls_total",
                 "Calls refused before they ran.",
-                number(parts.get("rejected_calls")),
+                parseMetricValue(parts.get("rejected_calls")),
                 "cmd",
                 name);
         scrape.add(
                 "redis_commands_failed_calls_total",
                 "Calls that ended with an error.",
-                number(parts.get("failed_calls")),
+                parseMetricValue(parts.get("failed_calls")),
                 "cmd",
                 name);
     }
@@ -301,7 +310,7 @@ public final class InfoMetrics implements MultiCollector {
         parts.forEach((percentile, us) -> scrape.add(
                 "redis_latency_percentiles_usec",
                 "Percentiles of a command's duration, in microseconds.",
-                number(us),
+                parseMetricValue(us),
                 "cmd",
                 command,
                 "quantile",
@@ -309,7 +318,7 @@ public final class InfoMetrics implements MultiCollector {
     }
 
     /// Parses `a=1,b=2`.
-    private static Map<String, String> parts(String value) {
+    private static Map<String, String> parseKeyValuePairs(String value) {
         var parts = new HashMap<String, String>();
         Arrays.stream(value.split(",", -1)).forEach(part -> {
             int equals = part.indexOf('=');
@@ -320,7 +329,7 @@ public final class InfoMetrics implements MultiCollector {
         return parts;
     }
 
-    private static double number(@Nullable String value) {
+    private static double parseMetricValue(@Nullable String value) {
         return switch (value) {
             case null -> 0;
             case "ok", "up" -> 1;

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// use of the key.
 final class Inspector {
     private final Keyspace keyspace;
-    private @Nullable Access reader;
+    private @Nullable Access readAccess;
 
     Inspector(Keyspace keyspace) {
         this.keyspace = keyspace;
@@ -19,7 +19,7 @@ final class Inspector {
 
     /// Calls a function with the key's slot locked. The key need not exist.
     synchronized <T> T inspect(int database, Slice key, long nowMs, Function<Access, T> function) {
-        var access = reader();
+        var access = readAccess();
         keyspace.locks().lock(key.slot());
         try {
             access.begin(database, nowMs);
@@ -40,7 +40,7 @@ final class Inspector {
     }
 
     /// The digest of all data at one moment: all other commands wait.
-    String digestOfAll() {
+    String digestOfAllData() {
         var all = new Digest.OfAll();
         keyspace.locks().lockAll();
         try {
@@ -51,12 +51,12 @@ final class Inspector {
         return all.toString();
     }
 
-    private Access reader() {
-        var access = reader;
+    private Access readAccess() {
+        var access = readAccess;
         if (access == null) {
             access = keyspace.openAccess();
             access.setMarksKeysUsed(false);
-            reader = access;
+            readAccess = access;
         }
         return access;
     }

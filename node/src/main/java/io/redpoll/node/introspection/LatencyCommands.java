@@ -32,14 +32,14 @@ public final class LatencyCommands implements Family {
     private final LatencyEvents events;
     private final Counters counters;
     private final Clock clock;
-    private final Supplier<CommandTable> table;
+    private final Supplier<CommandTable> commandTable;
 
-    /// @param table supplies the table of all commands
-    public LatencyCommands(LatencyEvents events, Counters counters, Clock clock, Supplier<CommandTable> table) {
+    /// @param commandTable supplies the table of all commands
+    public LatencyCommands(LatencyEvents events, Counters counters, Clock clock, Supplier<CommandTable> commandTable) {
         this.events = events;
         this.counters = counters;
         this.clock = clock;
-        this.table = table;
+        this.commandTable = commandTable;
     }
 
     @Override
@@ -155,7 +155,7 @@ public final class LatencyCommands implements Family {
     /// most 1, 2, 4, 8… microseconds. Unknown command names are skipped; a container command stands for all its
     /// subcommands.
     void latencyHistogram(Call call) {
-        var known = table.get();
+        var known = commandTable.get();
         Set<Command> asked = new LinkedHashSet<>();
         if (call.count() == 2) {
             asked.addAll(known.allCommands());

@@ -8,7 +8,7 @@ import java.util.Map;
 
 /// Explains the recorded latency events in sentences.
 final class LatencyDoctor {
-    private static final Map<String, String> ADVICE = Map.of(
+    private static final Map<String, String> ADVICE_BY_EVENT = Map.of(
             "command",
             "Commands that work on much data took long: SLOWLOG GET lists them. Prefer SCAN to KEYS, and ranges to whole"
                     + " collections.",
@@ -40,12 +40,12 @@ final class LatencyDoctor {
         for (var series : all) {
             report.append(number++)
                     .append(". ")
-                    .append(line(series, nowSeconds))
+                    .append(describeSeries(series, nowSeconds))
                     .append('\n');
         }
         report.append('\n');
         for (var series : all) {
-            var advice = ADVICE.get(series.event());
+            var advice = ADVICE_BY_EVENT.get(series.event());
             if (advice != null) {
                 report.append("- ")
                         .append(series.event())
@@ -57,7 +57,7 @@ final class LatencyDoctor {
         return report.toString();
     }
 
-    private static String line(Series series, long nowSeconds) {
+    private static String describeSeries(Series series, long nowSeconds) {
         var samples = series.samples();
         double mean = samples.stream().mapToLong(Sample::durationMs).average().orElse(0);
         double deviation = samples.stream()

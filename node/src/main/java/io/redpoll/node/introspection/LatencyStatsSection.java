@@ -12,13 +12,14 @@ import java.util.stream.Collectors;
 
 /// INFO latencystats: the percentiles of the time that each command took, in microseconds.
 public final class LatencyStatsSection implements InfoSection {
-    private final Supplier<CommandTable> table;
+    private final Supplier<CommandTable> commandTable;
     private final Counters counters;
     private final Supplier<MonitoringConfig> settings;
 
-    /// @param table supplies the command table, which is complete by the time INFO is called
-    public LatencyStatsSection(Supplier<CommandTable> table, Counters counters, Supplier<MonitoringConfig> settings) {
-        this.table = table;
+    /// @param commandTable supplies the command table, which is complete by the time INFO is called
+    public LatencyStatsSection(
+            Supplier<CommandTable> commandTable, Counters counters, Supplier<MonitoringConfig> settings) {
+        this.commandTable = commandTable;
         this.counters = counters;
         this.settings = settings;
     }
@@ -40,23 +41,23 @@ public final class LatencyStatsSection implements InfoSection {
             return;
         }
         var latency = new LatencyHistogram();
-        for (var command : table.get().allCommands()) {
+        for (var command : commandTable.get().allCommands()) {
             latency.clear();
             counters.collectLatencies(command.id(), latency);
             if (latency.totalCount() > 0) {
-                to.line("latency_percentiles_usec_" + command.name, percentiles(latency, config));
+                to.line("latency_percentiles_usec_" + command.name, formatPercentiles(latency, config));
             }
         }
     }
 
-    private static String percentiles(LatencyHistogram latency, MonitoringConfig config) {
+    private static String formatPercentiles(LatencyHistogram latency, MonitoringConfig config) {
         return config.latencyPercentiles().stream()
                 .map(percent -> String.format(
-                        Locale.ROOT, "p%s=%.3f", shortest(percent), latency.percentileNs(percent) / 1000.0))
+                        Locale.ROOT, "p%s=%.3f", formatPercent(percent), latency.percentileNs(percent) / 1000.0))
                 .collect(Collectors.joining(","));
     }
 
-    private static String shortest(double percent) {
+    private static String formatPercent(double percent) {
         return percent == Math.rint(percent) ? Long.toString((long) percent) : Double.toString(percent);
     }
 }

@@ -24,13 +24,13 @@ public final class MemoryCommands implements Family {
     private static final long MIB = 1 << 20;
     private static final long SAMPLES_DEFAULT = 5;
 
-    private final MemoryFacts facts;
+    private final MemoryFacts memoryFacts;
     private final Keyspace keyspace;
     private final Defragmenter defragmenter;
 
-    public MemoryCommands(MemoryFacts facts, Keyspace keyspace, Defragmenter defragmenter) {
+    public MemoryCommands(MemoryFacts memoryFacts, Keyspace keyspace, Defragmenter defragmenter) {
         this.defragmenter = defragmenter;
-        this.facts = facts;
+        this.memoryFacts = memoryFacts;
         this.keyspace = keyspace;
     }
 
@@ -81,21 +81,21 @@ public final class MemoryCommands implements Family {
 
     /// Replies with a map with Redis's names. Each database that has keys is an entry with a map of its own.
     void memoryStats(Call call) {
-        var now = facts.now();
-        var before = new LinkedHashMap<String, Number>();
-        before.put("peak.allocated", now.peak());
-        before.put("total.allocated", now.used());
-        before.put("startup.allocated", now.atStart());
-        before.put("replication.backlog", now.backlog());
-        before.put("clients.slaves", 0L);
-        before.put("clients.normal", now.clients());
-        before.put("cluster.links", 0L);
-        before.put("aof.buffer", now.unwritten());
-        before.put("lua.caches", 0L);
-        before.put("functions.caches", 0L);
-        var after = totals(now);
-        int mark = call.reply().size();
-        write(before, call);
+        var now = memoryFacts.currentUsage();
+        var statsBeforeDatabases = new LinkedHashMap<String, Number>();
+        statsBeforeDatabases.put("peak.allocated", now.peakBytes());
+        statsBeforeDatabases.put("total.allocated", now.usedBytes());
+        statsBeforeDatabases.put("startup.allocated", now.startupBytes());
+        statsBeforeDatabases.put("replication.backlog", now.backlogBytes());
+        statsBeforeDatabases.put("clients.slaves", 0L);
+        statsBeforeDatabases.put("clients.normal", now.clientBufferBytes());
+        statsBeforeDatabases.put("cluster.links", 0L);
+        statsBeforeDatabases.put("aof.buffer", now.aofPendingBytes());
+        statsBeforeDatabases.put("lua.caches", 0L);
+        statsBeforeDatabases.put("functions.caches", 0L);
+        var statsAfterDatabases = totalStats(now);
+        int replyStart = call.reply().size();
+        write(statsBeforeDatabases, call);
         int databases = 0; // counted as they are written, because other threads may empty them
         for (int db = 0; db < keyspace.databaseCount(); db++) {
             if (keyspace.size(db) > 0) {
@@ -107,29 +107,29 @@ public final class MemoryCommands implements Family {
                 write(Map.of("overhead.hashtable.slot-to-keys", 0L), call);
             }
         }
-        write(after, call);
-        call.reply().insertMapHeader(mark, before.size() + databases + after.size());
+        write(statsAfterDatabases, call);
+        call.reply().insertMapHeader(replyStart, statsBeforeDatabases.size() + databases + statsAfterDatabases.size());
     }
 
-    private static Map<String, Number> totals(MemoryFacts.Now now) {
+    private static Map<String, Number> totalStats(MemoryFacts.Now now) {
         var totals = new LinkedHashMap<String, Number>();
-        totals.put("overhead.total", now.overhead());
-        totals.put("keys.count", now.keys());
-        totals.put("keys.bytes-per-key", now.keys() == 0 ? 0 : now.net() / now.keys());
-        totals.put("dataset.bytes", now.dataset());
-        totals.put("dataset.percentage", now.dataset() * 100.0 / now.net());
-        totals.put("peak.percentage", 100 * MemorySection.ratio(now.used(), now.peak()));
-        totals.put("allocator.allocated", now.used());
-        totals.put("allocator.active", now.reserved());
-        totals.put("allocator.resident", now.reserved());
-        totals.put("allocator-fragmentation.ratio", MemorySection.ratio(now.reserved(), now.used()));
-        totals.put("allocator-fragmentation.bytes", now.reserved() - now.used());
+        totals.put("overhead.total", now.overheadBytes());
+        totals.put("keys.count", now.keyCount());
+        totals.put("keys.bytes-per-key", now.keyCount() == 0 ? 0 : now.usedSinceStartupBytes() / now.keyCount());
+        totals.put("dataset.bytes", now.datasetBytes());
+        totals.put("dataset.percentage", now.datasetBytes() * 100.0 / now.usedSinceStartupBytes());
+        totals.put("peak.percentage", 100 * MemorySection.ratio(now.usedBytes(), now.peakBytes()));
+        totals.put("allocator.allocated", now.usedBytes());
+        totals.put("allocator.active", now.reservedBytes());
+        totals.put("allocator.resident", now.reservedBytes());
+        totals.put("allocator-fragmentation.ratio", MemorySection.ratio(now.reservedBytes(), now.usedBytes()));
+        totals.put("allocator-fragmentation.bytes", now.reservedBytes() - now.usedBytes());
         totals.put("allocator-rss.ratio", 1.0);
         totals.put("allocator-rss.bytes", 0L);
-        totals.put("rss-overhead.ratio", MemorySection.ratio(now.resident(), now.reserved()));
-        totals.put("rss-overhead.bytes", now.resident() - now.reserved());
-        totals.put("fragmentation", MemorySection.ratio(now.reserved(), now.used()));
-        totals.put("fragmentation.bytes", now.reserved() - now.used());
+        totals.put("rss-overhead.ratio", MemorySection.ratio(now.residentBytes(), now.reservedBytes()));
+        totals.put("rss-overhead.bytes", now.residentBytes() - now.reservedBytes());
+        totals.put("fragmentation", MemorySection.ratio(now.reservedBytes(), now.usedBytes()));
+        totals.put("fragmentation.bytes", now.reservedBytes() - now.usedBytes());
         return totals;
     }
 
@@ -152,31 +152,31 @@ public final class MemoryCommands implements Family {
 
     /// Replies with text.
     void memoryDoctor(Call call) {
-        var now = facts.now();
+        var now = memoryFacts.currentUsage();
         var report = new StringBuilder();
-        if (now.used() < 5 * MIB) {
+        if (now.usedBytes() < 5 * MIB) {
             report.append("There is too little data to say anything about it.\n");
         } else {
-            if (now.peak() > now.used() * 1.5) {
+            if (now.peakBytes() > now.usedBytes() * 1.5) {
                 report.append(String.format(
                         Locale.ROOT,
                         "- Peak: at most %,d bytes were in use, now %,d are. Empty memory goes back to the system by"
                                 + " regions.\n",
-                        now.peak(),
-                        now.used()));
+                        now.peakBytes(),
+                        now.usedBytes()));
             }
-            if (now.reserved() > now.used() * 1.4 && now.reserved() - now.used() > 10 * MIB) {
+            if (now.reservedBytes() > now.usedBytes() * 1.4 && now.reservedBytes() - now.usedBytes() > 10 * MIB) {
                 report.append(String.format(
                         Locale.ROOT,
                         "- Fragmentation: the allocator holds %,d bytes for %,d in use.\n",
-                        now.reserved(),
-                        now.used()));
+                        now.reservedBytes(),
+                        now.usedBytes()));
             }
-            if (now.clients() > now.used() / 10) {
+            if (now.clientBufferBytes() > now.usedBytes() / 10) {
                 report.append(String.format(
                         Locale.ROOT,
                         "- Clients: %,d bytes wait in buffers; CLIENT LIST shows whose.\n",
-                        now.clients()));
+                        now.clientBufferBytes()));
             }
             if (report.isEmpty()) {
                 report.append("Nothing about the memory is remarkable.\n");
@@ -193,12 +193,12 @@ public final class MemoryCommands implements Family {
 
     /// Replies with text.
     void memoryMallocStats(Call call) {
-        var now = facts.now();
+        var now = memoryFacts.currentUsage();
         call.reply()
                 .verbatim(
                         "txt",
                         "Allocated: %d\nHeld from the system: %d\nHeap of the program: %d\n"
-                                .formatted(now.used(), now.reserved(), now.heap()));
+                                .formatted(now.usedBytes(), now.reservedBytes(), now.heapBytes()));
     }
 
     final Command memoryPurge = runs("memory|purge")

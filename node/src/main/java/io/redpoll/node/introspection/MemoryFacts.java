@@ -16,70 +16,70 @@ import java.util.regex.Pattern;
 /// `used` is what `maxmemory` limits: what the allocator handed out for keys and tables. The program itself, its heap
 /// and its buffers are not part of it; `resident` includes everything.
 public final class MemoryFacts {
-    private static final Path STATUS = Path.of("/proc/self/status");
-    private static final Pattern RESIDENT = Pattern.compile("(?m)^VmRSS:\\s*(\\d+) kB$");
+    private static final Path PROC_STATUS_PATH = Path.of("/proc/self/status");
+    private static final Pattern RSS_PATTERN = Pattern.compile("(?m)^VmRSS:\\s*(\\d+) kB$");
 
     private final Keyspace keyspace;
     private final Sessions sessions;
     private final Journal journal;
-    private final AtomicLong peak = new AtomicLong();
-    private final long atStart;
+    private final AtomicLong peakBytes = new AtomicLong();
+    private final long startupBytes;
 
     public MemoryFacts(Keyspace keyspace, Sessions sessions, Journal journal) {
         this.keyspace = keyspace;
         this.sessions = sessions;
         this.journal = journal;
-        this.atStart = keyspace.usedMemory();
+        this.startupBytes = keyspace.usedMemory();
     }
 
     /// Updates the peak of used memory. Called periodically.
-    public void sample() {
-        peak.accumulateAndGet(keyspace.usedMemory(), Math::max);
+    public void updatePeak() {
+        peakBytes.accumulateAndGet(keyspace.usedMemory(), Math::max);
     }
 
     /// The current values in bytes, and what Redis derives from them (object.c, getMemoryOverheadData).
     ///
-    /// @param reserved the memory that the allocator got from the system
-    /// @param journal all memory of the journal, including its spare chunks
-    /// @param buffers the buffers of all connections and snapshots
-    /// @param backlog the part of the journal that is in memory
-    /// @param unwritten the part of the journal that is not in the append-only file yet
-    /// @param clients requests that have not run, and replies that clients have not read
-    /// @param tables the hash tables of all databases, without the records of their keys
+    /// @param reservedBytes the memory that the allocator got from the system
+    /// @param journalBytes all memory of the journal, including its spare chunks
+    /// @param bufferBytes the buffers of all connections and snapshots
+    /// @param backlogBytes the part of the journal that is in memory
+    /// @param aofPendingBytes the part of the journal that is not in the append-only file yet
+    /// @param clientBufferBytes requests that have not run, and replies that clients have not read
+    /// @param hashTableBytes the hash tables of all databases, without the records of their keys
     record Now(
-            long used,
-            long peak,
-            long atStart,
-            long reserved,
-            long resident,
-            long heap,
-            long journal,
-            long buffers,
-            long backlog,
-            long unwritten,
-            long clients,
-            long keys,
-            long tables) {
+            long usedBytes,
+            long peakBytes,
+            long startupBytes,
+            long reservedBytes,
+            long residentBytes,
+            long heapBytes,
+            long journalBytes,
+            long bufferBytes,
+            long backlogBytes,
+            long aofPendingBytes,
+            long clientBufferBytes,
+            long keyCount,
+            long hashTableBytes) {
         /// The resident memory that no other field explains: the JVM's code, classes, threads and free heap.
-        long jvm() {
-            return Math.max(0, resident - reserved - journal - buffers - heap);
+        long jvmOverheadBytes() {
+            return Math.max(0, residentBytes - reservedBytes - journalBytes - bufferBytes - heapBytes);
         }
 
         /// Memory that contains no data.
-        long overhead() {
-            return Math.min(used, atStart + tables);
+        long overheadBytes() {
+            return Math.min(usedBytes, startupBytes + hashTableBytes);
         }
 
-        long dataset() {
-            return used - overhead();
+        long datasetBytes() {
+            return usedBytes - overheadBytes();
         }
 
-        long net() {
-            return Math.max(1, used - atStart);
+        long usedSinceStartupBytes() {
+            return Math.max(1, usedBytes - startupBytes);
         }
     }
 
-    Now now() {
+    Now currentUsage() {
         long used = keyspace.usedMemory();
         long clients = 0;
         for (var session : sessions.all()) {
@@ -93,10 +93,10 @@ public final class MemoryFacts {
         }
         return new Now(
                 used,
-                peak.accumulateAndGet(used, Math::max),
-                atStart,
+                peakBytes.accumulateAndGet(used, Math::max),
+                startupBytes,
                 Math.max(used, keyspace.reservedMemory()),
-                resident(),
+                readResidentBytes(),
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
                 journal.memoryBytes(),
                 Math.max(0, PlatformDependent.usedDirectMemory()),
@@ -108,16 +108,16 @@ public final class MemoryFacts {
     }
 
     /// Resident memory of the process; 0 if the system does not provide it.
-    private static long resident() {
+    private static long readResidentBytes() {
         try {
-            var found = RESIDENT.matcher(Files.readString(STATUS));
+            var found = RSS_PATTERN.matcher(Files.readString(PROC_STATUS_PATH));
             return found.find() ? Long.parseLong(found.group(1)) * 1024 : 0;
         } catch (IOException e) {
             return 0;
         }
     }
 
-    static long systemBytes() {
+    static long totalSystemBytes() {
         return ManagementFactory.getOperatingSystemMXBean() instanceof com.sun.management.OperatingSystemMXBean system
                 ? system.getTotalMemorySize()
                 : 0;

@@ -14,7 +14,7 @@ import io.redpoll.platform.process.MemoryCeiling;
 
 /// INFO memory, from [MemoryFacts].
 public final class MemorySection implements InfoSection {
-    private final MemoryFacts facts;
+    private final MemoryFacts memoryFacts;
     private final KeyspaceConfig config;
     private final ScriptCache scripts;
     private final Functions functions;
@@ -22,7 +22,7 @@ public final class MemorySection implements InfoSection {
     private final Defragmenter defragmenter;
 
     public MemorySection(
-            MemoryFacts facts,
+            MemoryFacts memoryFacts,
             KeyspaceConfig config,
             ScriptCache scripts,
             Functions functions,
@@ -30,7 +30,7 @@ public final class MemorySection implements InfoSection {
             Defragmenter defragmenter) {
         this.keyspace = keyspace;
         this.defragmenter = defragmenter;
-        this.facts = facts;
+        this.memoryFacts = memoryFacts;
         this.config = config;
         this.scripts = scripts;
         this.functions = functions;
@@ -43,24 +43,24 @@ public final class MemorySection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        var now = facts.now();
-        to.bytesWithHuman("used_memory", now.used())
-                .bytesWithHuman("used_memory_rss", now.resident())
-                .bytesWithHuman("used_memory_peak", now.peak())
-                .percentLine("used_memory_peak_perc", now.used(), now.peak())
-                .line("used_memory_overhead", now.overhead())
-                .line("used_memory_startup", now.atStart())
-                .line("used_memory_dataset", now.dataset())
-                .percentLine("used_memory_dataset_perc", now.dataset(), now.net())
-                .bytesWithHuman("used_memory_heap", now.heap())
-                .line("used_memory_journal", now.journal())
-                .line("used_memory_buffers", now.buffers())
-                .line("used_memory_jvm", now.jvm())
-                .line("allocator_allocated", now.used())
-                .line("allocator_active", now.reserved())
-                .line("allocator_resident", now.reserved() - Swap.PROCESS.swappedBytes())
+        var now = memoryFacts.currentUsage();
+        to.bytesWithHuman("used_memory", now.usedBytes())
+                .bytesWithHuman("used_memory_rss", now.residentBytes())
+                .bytesWithHuman("used_memory_peak", now.peakBytes())
+                .percentLine("used_memory_peak_perc", now.usedBytes(), now.peakBytes())
+                .line("used_memory_overhead", now.overheadBytes())
+                .line("used_memory_startup", now.startupBytes())
+                .line("used_memory_dataset", now.datasetBytes())
+                .percentLine("used_memory_dataset_perc", now.datasetBytes(), now.usedSinceStartupBytes())
+                .bytesWithHuman("used_memory_heap", now.heapBytes())
+                .line("used_memory_journal", now.journalBytes())
+                .line("used_memory_buffers", now.bufferBytes())
+                .line("used_memory_jvm", now.jvmOverheadBytes())
+                .line("allocator_allocated", now.usedBytes())
+                .line("allocator_active", now.reservedBytes())
+                .line("allocator_resident", now.reservedBytes() - Swap.PROCESS.swappedBytes())
                 .line("allocator_swapped", Swap.PROCESS.swappedBytes())
-                .bytesWithHuman("total_system_memory", MemoryFacts.systemBytes());
+                .bytesWithHuman("total_system_memory", MemoryFacts.totalSystemBytes());
         to.line("mem_ceiling", MemoryCeiling.PROCESS.bytes());
         for (var owner : HeapBudget.values()) {
             to.line("mem_heap_" + Ascii.toLowerCase(owner.name()), owner.usedBytes());
@@ -72,12 +72,12 @@ public final class MemorySection implements InfoSection {
                         Ascii.toLowerCase(config.policy().name()).replace('_', '-'));
         writeRatios(now, to);
         to.line("mem_not_counted_for_evict", 0)
-                .line("mem_replication_backlog", now.backlog())
-                .line("mem_total_replication_buffers", now.backlog())
+                .line("mem_replication_backlog", now.backlogBytes())
+                .line("mem_total_replication_buffers", now.backlogBytes())
                 .line("mem_clients_slaves", 0)
-                .line("mem_clients_normal", now.clients())
+                .line("mem_clients_normal", now.clientBufferBytes())
                 .line("mem_cluster_links", 0)
-                .line("mem_aof_buffer", now.unwritten())
+                .line("mem_aof_buffer", now.aofPendingBytes())
                 .line("mem_allocator", "redpoll-slab")
                 .line("active_defrag_running", defragmenter.statistics().cpuPercent())
                 .line("lazyfree_pending_objects", keyspace.lazyFreePendingCount())
@@ -85,7 +85,7 @@ public final class MemorySection implements InfoSection {
     }
 
     private void writeScripts(InfoLines to) {
-        long ofFunctions = functions.textBytes();
+        long functionBytes = functions.textBytes();
         to.line("used_memory_lua", 0)
                 .line("used_memory_vm_eval", 0)
                 .line("used_memory_lua_human", "0B")
@@ -95,20 +95,20 @@ public final class MemorySection implements InfoSection {
                 .line("number_of_libraries", functions.libraryCount())
                 .line("used_memory_vm_functions", 0)
                 .bytesWithHuman("used_memory_vm_total", 0)
-                .line("used_memory_functions", ofFunctions)
-                .bytesWithHuman("used_memory_scripts", scripts.heapBytes() + ofFunctions);
+                .line("used_memory_functions", functionBytes)
+                .bytesWithHuman("used_memory_scripts", scripts.heapBytes() + functionBytes);
     }
 
     /// The fragmentation fields leave out the JVM's own memory, because monitoring tools warn if these values are high.
     private static void writeRatios(MemoryFacts.Now now, InfoLines to) {
-        to.line("allocator_frag_ratio", ratio(now.reserved(), now.used()), 2)
-                .line("allocator_frag_bytes", now.reserved() - now.used())
+        to.line("allocator_frag_ratio", ratio(now.reservedBytes(), now.usedBytes()), 2)
+                .line("allocator_frag_bytes", now.reservedBytes() - now.usedBytes())
                 .line("allocator_rss_ratio", 1, 2)
                 .line("allocator_rss_bytes", 0)
-                .line("rss_overhead_ratio", ratio(now.resident(), now.reserved()), 2)
-                .line("rss_overhead_bytes", now.resident() - now.reserved())
-                .line("mem_fragmentation_ratio", ratio(now.reserved(), now.used()), 2)
-                .line("mem_fragmentation_bytes", now.reserved() - now.used());
+                .line("rss_overhead_ratio", ratio(now.residentBytes(), now.reservedBytes()), 2)
+                .line("rss_overhead_bytes", now.residentBytes() - now.reservedBytes())
+                .line("mem_fragmentation_ratio", ratio(now.reservedBytes(), now.usedBytes()), 2)
+                .line("mem_fragmentation_bytes", now.reservedBytes() - now.usedBytes());
     }
 
     static double ratio(long part, long whole) {

@@ -17,37 +17,38 @@ import java.io.UncheckedIOException;
 /// The page `/metrics`, which Prometheus reads: the metrics of the program, and those of the JVM: memory, threads and
 /// pauses.
 public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
-    private static final String OPEN_METRICS = "application/openmetrics-text";
+    private static final String OPEN_METRICS_MEDIA_TYPE = "application/openmetrics-text";
 
     /// The heap holds up to five times as much, while one page is made and two others are unread.
-    private static final long BYTES_MAX = Math.max(3 << 20, Runtime.getRuntime().maxMemory() / 20);
+    private static final long PAGE_BYTES_MAX =
+            Math.max(3 << 20, Runtime.getRuntime().maxMemory() / 20);
 
-    private final PrometheusMeterRegistry registry;
-    private final JvmGcMetrics garbageCollection = new JvmGcMetrics();
+    private final PrometheusMeterRegistry meterRegistry;
+    private final JvmGcMetrics gcMetrics = new JvmGcMetrics();
 
-    private final PrometheusRegistry metrics = new PrometheusRegistry();
+    private final PrometheusRegistry prometheusRegistry = new PrometheusRegistry();
 
     /// Creates a page that has only the JVM's metrics so far.
     public MetricsPage() {
-        registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, metrics, Clock.SYSTEM);
-        garbageCollection.bindTo(registry);
-        new JvmMemoryMetrics().bindTo(registry);
-        new JvmThreadMetrics().bindTo(registry);
+        meterRegistry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT, prometheusRegistry, Clock.SYSTEM);
+        gcMetrics.bindTo(meterRegistry);
+        new JvmMemoryMetrics().bindTo(meterRegistry);
+        new JvmThreadMetrics().bindTo(meterRegistry);
     }
 
     /// Adds metrics, which are collected for each scrape.
-    public void add(MultiCollector more) {
-        metrics.register(more);
+    public void addCollector(MultiCollector collector) {
+        prometheusRegistry.register(collector);
     }
 
     @Override
-    public HttpPort.Page page(String accept) throws IOException {
-        var type = accept.contains(OPEN_METRICS)
-                ? OPEN_METRICS + "; version=1.0.0; charset=utf-8"
+    public HttpPort.Page createPage(String accept) throws IOException {
+        var type = accept.contains(OPEN_METRICS_MEDIA_TYPE)
+                ? OPEN_METRICS_MEDIA_TYPE + "; version=1.0.0; charset=utf-8"
                 : "text/plain; version=0.0.4; charset=utf-8";
         var body = new LimitedBuffer();
         try {
-            registry.scrape(body, type);
+            meterRegistry.scrape(body, type);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         }
@@ -64,8 +65,9 @@ public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
 
         @Override
         public void write(byte[] more, int offset, int length) throws IOException {
-            if (length > BYTES_MAX - bytes.size()) {
-                throw new IOException("the page has more than " + BYTES_MAX + " bytes: raise the memory limit or -Xmx");
+            if (length > PAGE_BYTES_MAX - bytes.size()) {
+                throw new IOException(
+                        "the page has more than " + PAGE_BYTES_MAX + " bytes: raise the memory limit or -Xmx");
             }
             Scrape.requireHeap(2L * (bytes.size() + length)); // the buffer doubles, and is copied at the end
             bytes.write(more, offset, length);
@@ -74,7 +76,7 @@ public final class MetricsPage implements HttpPort.Pages, AutoCloseable {
 
     @Override
     public void close() {
-        garbageCollection.close();
-        registry.close();
+        gcMetrics.close();
+        meterRegistry.close();
     }
 }

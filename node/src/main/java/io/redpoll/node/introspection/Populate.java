@@ -20,7 +20,7 @@ import java.nio.charset.StandardCharsets;
 final class Populate {
     private static final byte[] SET = {'S', 'E', 'T'};
     private static final byte[] NX = {'N', 'X'};
-    private static final int TEXT_BYTES = 64 << 10;
+    private static final int BATCH_BYTES = 64 << 10;
     private static final int VALUE_BYTES_MAX = 512 << 20;
 
     private final InternalClients internalClients;
@@ -32,9 +32,9 @@ final class Populate {
     /// Creates the keys `prefix:0`, `prefix:1`… with the values `value:0`, `value:1`…, then replies with OK. Existing
     /// keys are not changed. If a size is given, values are truncated or padded with zero bytes.
     void run(Call call) {
-        long count = positive(call, 2);
+        long count = nonNegativeAt(call, 2);
         var prefix = call.count() > 3 ? call.at(3).toString() : "key";
-        long size = call.count() > 4 ? positive(call, 4) : 0;
+        long size = call.count() > 4 ? nonNegativeAt(call, 4) : 0;
         if (size > VALUE_BYTES_MAX) {
             throw OUT_OF_RANGE;
         }
@@ -53,8 +53,8 @@ final class Populate {
         call.reply().ok();
     }
 
-    /// @param padded zeroed memory of the size of a value; empty if no size is given
-    private static void populate(InternalClient client, int database, long count, String prefix, Slice padded)
+    /// @param paddedValue zeroed memory of the size of a value; empty if no size is given
+    private static void populate(InternalClient client, int database, long count, String prefix, Slice paddedValue)
             throws InterruptedException {
         var text = client.commandBuffer();
         for (long i = 0; i < count; i++) {
@@ -62,14 +62,14 @@ final class Populate {
             text.array(4);
             text.bulk(SET);
             text.bulk((prefix + ":" + i).getBytes(StandardCharsets.UTF_8));
-            if (padded.isEmpty()) {
+            if (paddedValue.isEmpty()) {
                 text.bulk(value);
             } else {
-                Memory.copy(value, 0, padded.address(), Math.min(value.length, padded.length()));
-                text.bulk(padded);
+                Memory.copy(value, 0, paddedValue.address(), Math.min(value.length, paddedValue.length()));
+                text.bulk(paddedValue);
             }
             text.bulk(NX);
-            if (text.size() > TEXT_BYTES) {
+            if (text.size() > BATCH_BYTES) {
                 runBatch(client, database);
             }
         }
@@ -85,7 +85,7 @@ final class Populate {
         }
     }
 
-    private static long positive(Call call, int index) {
+    private static long nonNegativeAt(Call call, int index) {
         long number = call.longAt(index);
         if (number < 0) {
             throw OUT_OF_RANGE;

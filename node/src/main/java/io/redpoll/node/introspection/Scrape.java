@@ -18,10 +18,10 @@ import java.util.Map;
 ///
 /// A name that ends in `_total` is a counter, any other a gauge.
 public final class Scrape {
-    private static final String COUNTER = "_total";
+    private static final String COUNTER_SUFFIX = "_total";
 
     /// The heap that a value needs later, in its snapshot.
-    private static final long SNAPSHOT_BYTES = 128;
+    private static final long SNAPSHOT_BYTES_PER_VALUE = 128;
 
     private record Metric(String help, Map<Labels, Double> values) {}
 
@@ -33,7 +33,7 @@ public final class Scrape {
     /// @param labels names and values, alternating
     /// @throws UncheckedIOException if the heap is too full
     public void add(String name, String help, double value, String... labels) {
-        requireHeap(++valueCount * SNAPSHOT_BYTES);
+        requireHeap(++valueCount * SNAPSHOT_BYTES_PER_VALUE);
         metrics.computeIfAbsent(name, added -> new Metric(help, new LinkedHashMap<>()))
                 .values
                 .put(Labels.of(labels), value);
@@ -64,9 +64,9 @@ public final class Scrape {
     }
 
     private static MetricSnapshot snapshot(String name, Metric metric) {
-        if (name.endsWith(COUNTER)) {
+        if (name.endsWith(COUNTER_SUFFIX)) {
             var counter = CounterSnapshot.builder()
-                    .name(name.substring(0, name.length() - COUNTER.length()))
+                    .name(name.substring(0, name.length() - COUNTER_SUFFIX.length()))
                     .help(metric.help);
             metric.values.forEach((labels, value) -> counter.dataPoint(CounterDataPointSnapshot.builder()
                     .labels(labels)

@@ -43,13 +43,13 @@ public final class SlowlogCommands implements Family {
             .arity(-2)
             .by(this::slowlogGet);
 
-    /// Replies like [CommandLogReply#latest].
+    /// Replies like [CommandLogReply#replyLatestEntries].
     void slowlogGet(Call call) {
         if (call.count() > 3) {
             throw CommandException.subcommandSyntaxError("slowlog", call.at(1).toString());
         }
-        long count = call.count() == 3 ? CommandLogReply.countAt(call, 2) : COUNT_DEFAULT;
-        CommandLogReply.latest(call, logs.slowLog, count);
+        long count = call.count() == 3 ? CommandLogReply.parseCount(call, 2) : COUNT_DEFAULT;
+        CommandLogReply.replyLatestEntries(call, logs.slowLog, count);
     }
 
     final Command slowlogLen = runs("slowlog|len", ADMIN, LOADING, STALE)
@@ -91,10 +91,10 @@ public final class SlowlogCommands implements Family {
             .tips("request_policy:all_nodes", "nondeterministic_output")
             .by(this::commandlogGet);
 
-    /// Replies like [CommandLogReply#latest].
+    /// Replies like [CommandLogReply#replyLatestEntries].
     void commandlogGet(Call call) {
-        long count = CommandLogReply.countAt(call, 2);
-        CommandLogReply.latest(call, log(call.at(3)), count);
+        long count = CommandLogReply.parseCount(call, 2);
+        CommandLogReply.replyLatestEntries(call, logOfType(call.at(3)), count);
     }
 
     final Command commandlogLen = runs("commandlog|len type", ADMIN, LOADING, STALE)
@@ -105,7 +105,7 @@ public final class SlowlogCommands implements Family {
 
     /// Replies with the count.
     void commandlogLen(Call call) {
-        call.reply().integer(log(call.at(2)).size());
+        call.reply().integer(logOfType(call.at(2)).size());
     }
 
     final Command commandlogReset = runs("commandlog|reset type", ADMIN, LOADING, STALE)
@@ -116,7 +116,7 @@ public final class SlowlogCommands implements Family {
 
     /// Replies with OK.
     void commandlogReset(Call call) {
-        log(call.at(2)).clear();
+        logOfType(call.at(2)).clear();
         call.reply().ok();
     }
 
@@ -125,7 +125,7 @@ public final class SlowlogCommands implements Family {
             .since("8.1.0", "O(1)")
             .by(CommandHelp::run);
 
-    private CommandLog log(Slice type) {
+    private CommandLog logOfType(Slice type) {
         if (type.is("SLOW")) {
             return logs.slowLog;
         }

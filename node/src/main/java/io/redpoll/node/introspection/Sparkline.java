@@ -9,7 +9,7 @@ final class Sparkline {
     private static final int COLUMNS = 80;
 
     /// The characters for the top of a column, from low to high within its line.
-    private static final String TOPS = "_o#";
+    private static final String COLUMN_TOP_CHARS = "_o#";
 
     private Sparkline() {}
 
@@ -19,25 +19,25 @@ final class Sparkline {
             if (from > 0) {
                 to.append('\n');
             }
-            drawPart(samples, from, Math.min(samples.size(), from + COLUMNS), nowSeconds, to);
+            drawSampleRange(samples, from, Math.min(samples.size(), from + COLUMNS), nowSeconds, to);
         }
     }
 
-    private static void drawPart(List<Sample> samples, int from, int end, long nowSeconds, StringBuilder to) {
+    private static void drawSampleRange(List<Sample> samples, int from, int end, long nowSeconds, StringBuilder to) {
         long low = samples.stream().mapToLong(Sample::durationMs).min().orElse(0);
         long high = samples.stream().mapToLong(Sample::durationMs).max().orElse(0);
-        int steps = ROWS * TOPS.length();
+        int steps = ROWS * COLUMN_TOP_CHARS.length();
         for (int row = ROWS - 1; row >= 0; row--) {
             for (int i = from; i < end; i++) {
                 long above = samples.get(i).durationMs() - low;
                 int step = (int) Math.min(steps - 1, above * steps / Math.max(1, high - low));
-                int inRow = step - row * TOPS.length();
-                to.append(inRow < 0 ? ' ' : inRow >= TOPS.length() ? '|' : TOPS.charAt(inRow));
+                int inRow = step - row * COLUMN_TOP_CHARS.length();
+                to.append(inRow < 0 ? ' ' : inRow >= COLUMN_TOP_CHARS.length() ? '|' : COLUMN_TOP_CHARS.charAt(inRow));
             }
             to.append('\n');
         }
         var labels = samples.subList(from, end).stream()
-                .map(sample -> ago(nowSeconds - sample.timestampSeconds()))
+                .map(sample -> formatAge(nowSeconds - sample.timestampSeconds()))
                 .toList();
         int height = labels.stream().mapToInt(String::length).max().orElse(0);
         to.append('\n');
@@ -49,7 +49,7 @@ final class Sparkline {
         }
     }
 
-    private static String ago(long seconds) {
+    private static String formatAge(long seconds) {
         if (seconds < 60) {
             return seconds + "s";
         }

@@ -30,16 +30,16 @@ final class KeySelection implements SnapshotSink {
     }
 
     @Override
-    public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
         if (isNotYetSelected(key) && !omitIfNeeded(key, value.length() > SMALL_VALUE_BYTES_MAX)) {
-            buffer.string(database, key, value, expiresAtMs, mark);
+            buffer.onString(database, key, value, expiresAtMs, mark);
         }
     }
 
     @Override
-    public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
         if (isNotYetSelected(key) && !omitIfNeeded(key, value.isLargerThan(SMALL_VALUE_BYTES_MAX))) {
-            buffer.elements(database, key, value, expiresAtMs, mark);
+            buffer.onCollection(database, key, value, expiresAtMs, mark);
         }
     }
 

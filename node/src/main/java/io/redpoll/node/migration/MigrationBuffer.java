@@ -66,14 +66,14 @@ final class MigrationBuffer implements SnapshotSink, AutoCloseable {
     }
 
     @Override
-    public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        keyCommandWriter.string(database, key, value, expiresAtMs, mark);
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        keyCommandWriter.onString(database, key, value, expiresAtMs, mark);
         endPieceIfFull();
     }
 
     @Override
-    public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        keyCommandWriter.elements(database, key, value, expiresAtMs, mark);
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        keyCommandWriter.onCollection(database, key, value, expiresAtMs, mark);
         endPieceIfFull();
     }
 

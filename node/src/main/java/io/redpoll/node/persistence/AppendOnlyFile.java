@@ -25,7 +25,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     private final Disk disk;
     private final Journal journal;
     private final Clock clock;
-    private final Consumer<IOException> fatal;
+    private final Consumer<IOException> onFatalError;
 
     private volatile JournalConfig config;
 
@@ -36,21 +36,21 @@ public final class AppendOnlyFile implements AutoCloseable {
     private volatile @Nullable AofWriter writer;
 
     /// Whether the files are only needed for one rewrite, because `appendonly` is off.
-    private volatile boolean transitory;
+    private volatile boolean isForRewriteOnly;
 
-    /// @param fatal must stop the process; the message of the error is for the operator
+    /// @param onFatalError must stop the process; the message of the error is for the operator
     AppendOnlyFile(
             JournalConfig config,
             Supplier<String> shardId,
             Disk disk,
             Journal journal,
             Clock clock,
-            Consumer<IOException> fatal) {
+            Consumer<IOException> onFatalError) {
         this.shardId = shardId;
         this.disk = disk;
         this.journal = journal;
         this.clock = clock;
-        this.fatal = fatal;
+        this.onFatalError = onFatalError;
         this.config = config;
     }
 
@@ -61,15 +61,15 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// switched off, the files stay as they are.
     public synchronized void configure(JournalConfig next) throws ConfigException {
         boolean isMoved = !next.directory().equals(config.directory())
-                && !next.directory().equals(fileConfig().directory());
+                && !next.directory().equals(activeFileConfig().directory());
         config = next;
         if (!isLoaded) {
             return;
         }
         var currentWriter = writer;
-        transitory &= !next.isAppendOnly(); // a rewrite in progress then creates the permanent file
+        isForRewriteOnly &= !next.isAppendOnly(); // a rewrite in progress then creates the permanent file
         try {
-            if (currentWriter != null && !next.isAppendOnly() && !transitory) {
+            if (currentWriter != null && !next.isAppendOnly() && !isForRewriteOnly) {
                 writer = null;
                 switchOff(currentWriter);
                 LOG.log(
@@ -85,7 +85,7 @@ public final class AppendOnlyFile implements AutoCloseable {
                             currentWriter.config().appendDirectoryPath());
                 }
             } else if (next.isAppendOnly()) {
-                writer = AofWriter.startEmpty(journal, next, disk, clock, this::stopWriting);
+                writer = AofWriter.startEmpty(journal, next, disk, clock, this::onWriteFailure);
             }
         } catch (IOException e) {
             throw new ConfigException("the append-only file cannot be switched on or off: " + e.getMessage());
@@ -94,7 +94,7 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Called before CONFIG REWRITE saves `dir`. A start that finds no append-only file there has no data.
     public void requireFileInDirectory() throws ConfigException {
-        var files = fileConfig();
+        var files = activeFileConfig();
         if (isAppendOnly() && !files.directory().equals(config.directory())) {
             throw new ConfigException("Rewriting config file: the append-only file is still in "
                     + files.appendDirectoryPath() + ". To move it to the new dir, switch appendonly off and on");
@@ -102,30 +102,30 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Returns the writer of the append-only file, for a rewrite. If `appendonly` is off, this method starts a
-    /// writer, and [#endTransitory()] stops it. The files then contain the data of that moment, for a later start
-    /// with `appendonly`.
+    /// writer, and [#stopRewriteOnlyWriter()] stops it. The files then contain the data of that moment, for a
+    /// later start with `appendonly`.
     ///
-    /// @param objections called under the lock; returns why the files must not be replaced, or null
+    /// @param refusalReason called under the lock; returns why the files must not be replaced, or null
     /// @throws IOException if there is an objection
-    synchronized AofWriter writerForRewrite(Supplier<@Nullable String> objections) throws IOException {
-        var objection = objections.get();
+    synchronized AofWriter writerForRewrite(Supplier<@Nullable String> refusalReason) throws IOException {
+        var objection = refusalReason.get();
         if (objection != null) {
             throw new IOException(objection);
         }
         var currentWriter = writer;
         if (currentWriter == null) {
-            currentWriter = AofWriter.startEmpty(journal, config, disk, clock, this::stopWriting);
-            transitory = true;
+            currentWriter = AofWriter.startEmpty(journal, config, disk, clock, this::onWriteFailure);
+            isForRewriteOnly = true;
             writer = currentWriter;
         }
         return currentWriter;
     }
 
     /// Stops the thread of [#writerForRewrite(Supplier)], unless `appendonly` was switched on meanwhile.
-    synchronized void endTransitory() throws IOException {
+    synchronized void stopRewriteOnlyWriter() throws IOException {
         var currentWriter = writer;
-        if (transitory && currentWriter != null) {
-            transitory = false;
+        if (isForRewriteOnly && currentWriter != null) {
+            isForRewriteOnly = false;
             writer = null;
             switchOff(currentWriter);
         }
@@ -153,12 +153,12 @@ public final class AppendOnlyFile implements AutoCloseable {
         try {
             return reload.run(writer);
         } finally {
-            applySettings();
+            applyDeferredSettings();
         }
     }
 
     /// Applies the settings that have changed while the data was loading.
-    synchronized void applySettings() throws IOException {
+    synchronized void applyDeferredSettings() throws IOException {
         isLoaded = true;
         try {
             configure(config);
@@ -168,17 +168,17 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Starts a writer that appends to the files that were just loaded.
-    void continueWriting(JournalConfig files, AofLoadResult loaded) throws IOException {
-        writer = AofWriter.start(journal, files, disk, clock, loaded, this::stopWriting);
+    void continueWriting(JournalConfig filesConfig, AofLoadResult loaded) throws IOException {
+        writer = AofWriter.start(journal, filesConfig, disk, clock, loaded, this::onWriteFailure);
     }
 
     /// Starts a writer with new files, which are valid after their first rewrite.
     void startEmpty() throws IOException {
-        writer = AofWriter.startEmpty(journal, fileConfig(), disk, clock, this::stopWriting);
+        writer = AofWriter.startEmpty(journal, activeFileConfig(), disk, clock, this::onWriteFailure);
     }
 
-    private void stopWriting(IOException error) {
-        fatal.accept(new IOException(
+    private void onWriteFailure(IOException error) {
+        onFatalError.accept(new IOException(
                 "The append-only file cannot be written: the process stops. " + error.getMessage(), error));
     }
 
@@ -188,7 +188,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// The settings of the present append-only file, which does not move if `dir` changes.
-    JournalConfig fileConfig() {
+    JournalConfig activeFileConfig() {
         var currentWriter = writer;
         return currentWriter == null ? config : currentWriter.config();
     }
@@ -200,18 +200,18 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Whether changes are written to the append-only file permanently, not just during a rewrite.
     public boolean isAppendOnly() {
-        return writer != null && !transitory;
+        return writer != null && !isForRewriteOnly;
     }
 
     /// Whether changes are written only during a rewrite, so that no reply should wait for them.
-    public boolean isTransitory() {
-        return transitory;
+    public boolean isForRewriteOnly() {
+        return isForRewriteOnly;
     }
 
     /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
     boolean isFileComplete() {
         var currentWriter = writer;
-        return currentWriter == null || transitory || currentWriter.isComplete();
+        return currentWriter == null || isForRewriteOnly || currentWriter.isComplete();
     }
 
     /// Writes what was appended, and calls fsync.

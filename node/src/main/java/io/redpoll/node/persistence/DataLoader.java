@@ -35,38 +35,38 @@ public final class DataLoader {
 
     private final Supplier<SnapshotConfig> snapshotConfig;
     private final Disk disk;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Clock clock;
     private final Appliers appliers;
     private final StoredLibraries libraries;
-    private final AppendOnlyFile file;
-    private final RdbPositions positions;
-    private final MissingWrites missing;
+    private final AppendOnlyFile appendOnlyFile;
+    private final RdbPositions rdbPositions;
+    private final MissingWrites missingWrites;
 
     private Replay.Compaction compaction = (_, _) -> {};
     private volatile boolean hasStarted;
-    private volatile long loadedCommands;
+    private volatile long loadedCommandCount;
     private volatile LoadProgress progress = LoadProgress.none();
 
     DataLoader(
             Supplier<SnapshotConfig> snapshotConfig,
             Disk disk,
-            ServingState state,
+            ServingState servingState,
             Clock clock,
             Appliers appliers,
             StoredLibraries libraries,
-            AppendOnlyFile file,
-            RdbPositions positions,
-            MissingWrites missing) {
+            AppendOnlyFile appendOnlyFile,
+            RdbPositions rdbPositions,
+            MissingWrites missingWrites) {
         this.snapshotConfig = snapshotConfig;
         this.disk = disk;
-        this.state = state;
+        this.servingState = servingState;
         this.clock = clock;
         this.appliers = appliers;
         this.libraries = libraries;
-        this.file = file;
-        this.positions = positions;
-        this.missing = missing;
+        this.appendOnlyFile = appendOnlyFile;
+        this.rdbPositions = rdbPositions;
+        this.missingWrites = missingWrites;
     }
 
     /// Loads the RDB file at the start, without its expired keys.
@@ -93,7 +93,7 @@ public final class DataLoader {
         }
         var load = newLoad(path, address, size, into, dropsExpired);
         long bytes = run(load, this::loadLibrary);
-        positions.noteLoaded(load.savedPosition());
+        rdbPositions.setLoadedPosition(load.savedPosition());
         return bytes;
     }
 
@@ -117,10 +117,10 @@ public final class DataLoader {
     /// because that server decides when they are deleted.
     ///
     /// @param isCancelled checked from time to time; if true, the load fails
-    /// @param streamDatabase gets the [database of the next command][RdbLoad#streamDatabase()]
+    /// @param onStreamDatabase gets the [database of the next command][RdbLoad#streamDatabase()]
     /// @return the source texts of the libraries of functions in the file
-    public List<byte[]> loadReceived(Path path, Keyspace into, BooleanSupplier isCancelled, IntConsumer streamDatabase)
-            throws IOException {
+    public List<byte[]> loadReceivedRdb(
+            Path path, Keyspace into, BooleanSupplier isCancelled, IntConsumer onStreamDatabase) throws IOException {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             if (!RdbHeader.isPresentAt(mapped.address(), mapped.byteSize())) {
@@ -130,7 +130,7 @@ public final class DataLoader {
             load.cancelWhen(isCancelled);
             var received = new ReceivedLibraries();
             run(load, received::add);
-            streamDatabase.accept(load.streamDatabase());
+            onStreamDatabase.accept(load.streamDatabase());
             return received.texts();
         }
     }
@@ -141,14 +141,14 @@ public final class DataLoader {
     }
 
     /// Replays the append-only file while clients use memory, too. So it can fail although the file is valid.
-    AofLoadResult loadBesideClients(Keyspace into) throws IOException {
+    AofLoadResult loadAofWhileServing(Keyspace into) throws IOException {
         return into.loadLimit().runLoadWhileServing(() -> replay(into, compaction));
     }
 
     /// Called when the load at the start is complete.
     ///
-    /// @param compaction for [#loadBesideClients(Keyspace)]
-    void noteStarted(Replay.Compaction compaction) {
+    /// @param compaction for [#loadAofWhileServing(Keyspace)]
+    void onStartupLoadDone(Replay.Compaction compaction) {
         this.compaction = compaction;
         hasStarted = true;
     }
@@ -158,7 +158,7 @@ public final class DataLoader {
         libraries.clear(); // the file has its own
         AofLoadResult loaded;
         try (var replay = new Replay(appliers, into, compaction)) {
-            loaded = new AofLoader(file.fileConfig(), disk).load(new CommandSink() {
+            loaded = new AofLoader(appendOnlyFile.activeFileConfig(), disk).load(new CommandSink() {
                 @Override
                 public void command(int db, Slice[] arguments, int count) {
                     replay.apply(db, arguments, count);
@@ -191,12 +191,12 @@ public final class DataLoader {
                         "{0} commands of the append-only file failed and were skipped; the first: {1}",
                         new Object[] {Long.toString(replay.failedCount()), replay.firstFailure()});
                 if (!loaded.epochs().starts().isEmpty()) {
-                    missing.skippedInLoad();
+                    missingWrites.onWriteSkippedInLoad();
                 }
             }
         }
         loaded.warnings().forEach(warning -> LOG.log(Level.WARNING, "{0}", warning));
-        loadedCommands = loaded.commandCount();
+        loadedCommandCount = loaded.commandCount();
         if (loaded.hasFiles()) {
             LOG.info(String.format(
                     Locale.ROOT,
@@ -217,13 +217,13 @@ public final class DataLoader {
                 throw new IOException("a library of functions cannot be loaded: " + e.getMessage(), e);
             }
             LOG.log(Level.WARNING, "A library of functions was skipped in a rollback: {0}", e.getMessage());
-            missing.skippedInLoad();
+            missingWrites.onWriteSkippedInLoad();
         }
     }
 
     /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
     private boolean isRollback() {
-        return hasStarted && state.is(ServingState.REPLICA);
+        return hasStarted && servingState.is(ServingState.REPLICA);
     }
 
     /// The progress of loading the RDB file.
@@ -231,7 +231,7 @@ public final class DataLoader {
         return progress;
     }
 
-    public long loadedCommands() {
-        return loadedCommands;
+    public long loadedCommandCount() {
+        return loadedCommandCount;
     }
 }

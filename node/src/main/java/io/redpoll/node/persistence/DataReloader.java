@@ -28,42 +28,42 @@ public final class DataReloader {
     private static final Logger LOG = Logger.getLogger(DataReloader.class.getName());
 
     private final Disk disk;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
     private final StoredLibraries libraries;
-    private final AppendOnlyFile file;
+    private final AppendOnlyFile appendOnlyFile;
     private final DataLoader loader;
-    private final MissingWrites missing;
-    private final Supplier<Keyspace> keyspaces;
-    private final Consumer<IOException> fatal;
+    private final MissingWrites missingWrites;
+    private final Supplier<Keyspace> keyspaceFactory;
+    private final Consumer<IOException> onFatalError;
 
-    private final LongAdder undoneBytes = new LongAdder();
-    private volatile String undoneFile = "";
+    private final LongAdder rolledBackBytes = new LongAdder();
+    private volatile String rolledBackWritesFile = "";
 
-    /// @param keyspaces creates further, empty keyspaces in the same memory
-    /// @param fatal must stop the process; the message of the error is for the operator
+    /// @param keyspaceFactory creates further, empty keyspaces in the same memory
+    /// @param onFatalError must stop the process; the message of the error is for the operator
     DataReloader(
             Disk disk,
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Journal journal,
             StoredLibraries libraries,
-            AppendOnlyFile file,
+            AppendOnlyFile appendOnlyFile,
             DataLoader loader,
-            MissingWrites missing,
-            Supplier<Keyspace> keyspaces,
-            Consumer<IOException> fatal) {
+            MissingWrites missingWrites,
+            Supplier<Keyspace> keyspaceFactory,
+            Consumer<IOException> onFatalError) {
         this.disk = disk;
-        this.state = state;
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.journal = journal;
         this.libraries = libraries;
-        this.file = file;
+        this.appendOnlyFile = appendOnlyFile;
         this.loader = loader;
-        this.missing = missing;
-        this.keyspaces = keyspaces;
-        this.fatal = fatal;
+        this.missingWrites = missingWrites;
+        this.keyspaceFactory = keyspaceFactory;
+        this.onFatalError = onFatalError;
     }
 
     /// Undoes all writes after a journal position: saves the end of the append-only file in a separate file, and
@@ -74,18 +74,18 @@ public final class DataReloader {
     ///     replay. Only a full resynchronization helps then
     /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
     public boolean rollBackTo(long offset) throws IOException {
-        return file.withSettingsDeferred(currentWriter ->
+        return appendOnlyFile.withSettingsDeferred(currentWriter ->
                 currentWriter != null && currentWriter.isComplete() && rollBackTo(offset, currentWriter));
     }
 
     private boolean rollBackTo(long offset, AofWriter currentWriter) throws IOException {
-        requireRoom(currentWriter);
+        requireDiskRoom(currentWriter);
         long lost = journal.end() - offset;
         boolean lackedFunctions = libraries.hasUnloadedLibrary();
         currentWriter.close();
         @Nullable Path saved;
         try {
-            saved = new AofRollback(file.fileConfig(), disk).truncateAt(offset);
+            saved = new AofRollback(appendOnlyFile.activeFileConfig(), disk).truncateAt(offset);
         } catch (IOException failure) {
             reloadForRollback();
             if (failure instanceof JournalException) {
@@ -98,23 +98,23 @@ public final class DataReloader {
                 Level.WARNING,
                 "{0} bytes of the journal, from position {1} on, never reached the new master: these writes are rolled back, and saved in {2}",
                 new Object[] {Long.toString(lost), Long.toString(offset), String.valueOf(saved)});
-        undoneBytes.add(lost);
-        undoneFile = saved == null ? "" : saved.toString();
+        rolledBackBytes.add(lost);
+        rolledBackWritesFile = saved == null ? "" : saved.toString();
         reloadForRollback();
         if (libraries.hasUnloadedLibrary() && !lackedFunctions) {
-            missing.skippedInLoad(); // clients may have held the heap that a library needs
+            missingWrites.onWriteSkippedInLoad(); // clients may have held the heap that a library needs
         }
-        missing.beforeFollowing();
-        return journal.end() == offset && !missing.hasSkippedInLoad();
+        missingWrites.beforeReplicating();
+        return journal.end() == offset && !missingWrites.hasSkippedInLoad();
     }
 
     private void reloadForRollback() throws IOException {
-        if (hasRoomForReplay()) {
-            stopIfItFails(this::reload);
+        if (hasMemoryForReplay()) {
+            runOrStopProcess(this::reloadFromAof);
         } else {
-            loadAfterDeletion(this::reload);
+            loadAfterDeletion(this::reloadFromAof);
         }
-        if (missing.isDataLost()) {
+        if (missingWrites.isDataLost()) {
             throw new IllegalStateException("the append-only file could not be replayed for a rollback");
         }
     }
@@ -123,25 +123,25 @@ public final class DataReloader {
     ///
     /// The replay competes with clients for memory, so it can fail although the file is valid.
     /// The data is lost then. The files stay until a full resynchronization replaces them.
-    private void reload() throws IOException {
-        var fresh = keyspaces.get();
+    private void reloadFromAof() throws IOException {
+        var fresh = keyspaceFactory.get();
         AofLoadResult loaded;
         try {
-            loaded = loader.loadBesideClients(fresh);
+            loaded = loader.loadAofWhileServing(fresh);
         } catch (IOException | RuntimeException e) {
             LOG.log(
                     Level.SEVERE,
                     "Cannot replay the append-only file: {0}. This replica is empty until a full resynchronization",
                     ErrorText.of(e));
-            missing.replayFailed();
+            missingWrites.onReplayFailed();
             fresh.close();
             keyspace.deleteAll();
-            file.startEmpty();
+            appendOnlyFile.startEmpty();
             return;
         }
         keyspace.replaceContentFrom(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochs()));
         fresh.close();
-        file.continueWriting(file.fileConfig(), loaded);
+        appendOnlyFile.continueWriting(appendOnlyFile.activeFileConfig(), loaded);
     }
 
     /// Replaces the data by that of the append-only file. All slots must be locked, and no rewrite may be in
@@ -152,10 +152,10 @@ public final class DataReloader {
     ///
     /// @return false in these cases, or if there is no complete file
     boolean reloadLocked() throws IOException {
-        if (MemoryCeiling.LIMIT_BYTES > 0 || state.is(ServingState.REPLICA)) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 || servingState.is(ServingState.REPLICA)) {
             return false;
         }
-        return file.withSettingsDeferred(currentWriter -> {
+        return appendOnlyFile.withSettingsDeferred(currentWriter -> {
             if (currentWriter == null || !currentWriter.isComplete()) {
                 return false;
             }
@@ -165,13 +165,13 @@ public final class DataReloader {
     }
 
     private void reloadLocked(AofWriter currentWriter) throws IOException {
-        requireRoom(currentWriter);
-        stopIfItFails(() -> {
+        requireDiskRoom(currentWriter);
+        runOrStopProcess(() -> {
             currentWriter.close();
-            if (!hasRoomForReplay()) {
+            if (!hasMemoryForReplay()) {
                 keyspace.deleteAllLocked();
             }
-            var fresh = keyspaces.get();
+            var fresh = keyspaceFactory.get();
             var loaded = loader.loadAppendOnlyFile(fresh, (_, _) -> {}); // the defragmenter may be waiting for a slot
             if (loaded.endPosition() != journal.end()) {
                 throw new IOException(
@@ -179,7 +179,7 @@ public final class DataReloader {
             }
             keyspace.replaceContentFromLocked(fresh);
             fresh.close();
-            file.continueWriting(file.fileConfig(), loaded);
+            appendOnlyFile.continueWriting(appendOnlyFile.activeFileConfig(), loaded);
         });
     }
 
@@ -193,27 +193,27 @@ public final class DataReloader {
     /// get a LOADING error meanwhile. If the new data cannot be loaded, the process stops, because the old data
     /// is then only on disk. No snapshot may be in progress.
     public void loadAfterDeletion(Loading loading) throws IOException {
-        state.restrict(ServingState.LOADING);
-        stopIfItFails(() -> {
+        servingState.restrict(ServingState.LOADING);
+        runOrStopProcess(() -> {
             keyspace.deleteAll();
             loading.run();
         });
-        state.liftRestrictions(ServingState.LOADING);
+        servingState.liftRestrictions(ServingState.LOADING);
     }
 
     /// Loads the append-only file again, after the data was deleted for an invalid snapshot.
     /// Without such a file, the node stays empty, as in Redis, and [lacks writes][MissingWrites].
     public void restoreDeletedData() throws IOException {
-        file.withSettingsDeferred(currentWriter -> {
+        appendOnlyFile.withSettingsDeferred(currentWriter -> {
             if (currentWriter == null
-                    || file.isTransitory()
+                    || appendOnlyFile.isForRewriteOnly()
                     || !currentWriter.isComplete()
-                    || !hasRoomToClose(currentWriter)) {
-                missing.dataDeleted();
+                    || !hasDiskRoomToClose(currentWriter)) {
+                missingWrites.onDataDeleted();
                 return false;
             }
             currentWriter.close();
-            reload();
+            reloadFromAof();
             return true;
         });
     }
@@ -221,37 +221,37 @@ public final class DataReloader {
     /// Runs a step that loads data or resumes writing the append-only file, and stops the process if the step
     /// fails. After such a failure, the data would be only on disk, or the file would no longer be written. Redis
     /// does the same.
-    private void stopIfItFails(Loading loading) throws IOException {
+    private void runOrStopProcess(Loading loading) throws IOException {
         try {
             loading.run();
         } catch (IOException | RuntimeException e) {
             var error =
                     new IOException("Loading the data from the disk failed: the process stops. " + e.getMessage(), e);
-            fatal.accept(error);
+            onFatalError.accept(error);
             throw error;
         }
     }
 
     /// Called before the writer is closed and started again: on a full disk, either step may stop the process.
-    private void requireRoom(AofWriter currentWriter) throws IOException {
-        if (!hasRoomToClose(currentWriter)) {
+    private void requireDiskRoom(AofWriter currentWriter) throws IOException {
+        if (!hasDiskRoomToClose(currentWriter)) {
             throw new IOException("No space left on device");
         }
     }
 
-    private boolean hasRoomToClose(AofWriter currentWriter) {
-        return currentWriter.awaitWritten() && !state.is(ServingState.DISK_FULL);
+    private boolean hasDiskRoomToClose(AofWriter currentWriter) {
+        return currentWriter.awaitWritten() && !servingState.is(ServingState.DISK_FULL);
     }
 
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
     /// than this data, so a process that the kernel would kill for that never tries.
-    private boolean hasRoomForReplay() {
-        return MemoryCeiling.LIMIT_BYTES == 0 && hasRoomFor(keyspace.usedMemory());
+    private boolean hasMemoryForReplay() {
+        return MemoryCeiling.LIMIT_BYTES == 0 && hasMemoryFor(keyspace.usedMemory());
     }
 
     /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory
     /// ceiling.
-    public boolean hasRoomFor(long bytes) {
+    public boolean hasMemoryFor(long bytes) {
         var ceiling = MemoryCeiling.PROCESS;
         long bufferBytes = ceiling.bytes() / 16;
         return keyspace.hasRoomFor(bytes) && ceiling.hasRoom(bytes + bufferBytes);
@@ -259,18 +259,18 @@ public final class DataReloader {
 
     /// Adds to the bytes of writes that are lost when the data is replaced, because the current master never
     /// received them.
-    public void countUndone(long bytes) {
-        undoneBytes.add(bytes);
-        undoneFile = "";
+    public void addRolledBackBytes(long bytes) {
+        rolledBackBytes.add(bytes);
+        rolledBackWritesFile = "";
     }
 
     /// Bytes of all writes that were undone since the start.
-    public long undoneBytes() {
-        return undoneBytes.sum();
+    public long rolledBackBytes() {
+        return rolledBackBytes.sum();
     }
 
     /// The file with the last writes that were undone; empty if none were, or if they were not kept.
-    public String undoneFile() {
-        return undoneFile;
+    public String rolledBackWritesFile() {
+        return rolledBackWritesFile;
     }
 }

@@ -8,27 +8,27 @@ import java.util.function.Supplier;
 /// The free and total space of the disk that holds the data. It is measured on a separate thread, because a broken disk
 /// or a network file system may hang. Safe for any thread.
 public final class DiskSpace {
-    private static final long PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long MEASURE_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// Both are 0 if they are unknown.
     record Bytes(long free, long total) {}
 
     private final Supplier<Path> directory;
     private final MonotonicClock clock;
-    private volatile Bytes latest = new Bytes(0, 0);
+    private volatile Bytes latestMeasurement = new Bytes(0, 0);
     private volatile boolean isMeasuring;
-    private long measuredNs;
+    private long measuredAtNs;
 
     public DiskSpace(Supplier<Path> directory, MonotonicClock clock) {
         this.directory = directory;
         this.clock = clock;
-        measuredNs = clock.nowNs() - PERIOD_NS;
+        measuredAtNs = clock.nowNs() - MEASURE_INTERVAL_NS;
     }
 
     /// Called periodically, always by the same thread.
     public void measureIfDue() {
-        if (!isMeasuring && clock.nowNs() - measuredNs >= PERIOD_NS) {
-            measuredNs = clock.nowNs();
+        if (!isMeasuring && clock.nowNs() - measuredAtNs >= MEASURE_INTERVAL_NS) {
+            measuredAtNs = clock.nowNs();
             isMeasuring = true;
             Thread.ofPlatform().daemon().name("disk-space").start(this::measure);
         }
@@ -36,11 +36,11 @@ public final class DiskSpace {
 
     private void measure() {
         var file = directory.get().toFile();
-        latest = new Bytes(file.getUsableSpace(), file.getTotalSpace());
+        latestMeasurement = new Bytes(file.getUsableSpace(), file.getTotalSpace());
         isMeasuring = false;
     }
 
-    Bytes latest() {
-        return latest;
+    Bytes latestMeasurement() {
+        return latestMeasurement;
     }
 }

@@ -37,16 +37,16 @@ import java.util.function.Supplier;
 /// type's number and value, as in RDB files · 2 bytes version of the format · 8 bytes checksum of all before
 /// ```
 public final class DumpCommands implements Family {
-    private static final int BYTES_RESTORED_IN_A_STEP = 20;
+    private static final int BYTES_PER_WORK_STEP = 20;
     private static final int CHECKSUM_BYTES = 8;
-    private static final String RESTORE =
+    private static final String RESTORE_SYNTAX =
             " key ttl:integer serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency:integer]";
 
-    private final Supplier<RdbVersion> version;
+    private final Supplier<RdbVersion> rdbVersion;
 
-    /// @param version supplies the RDB version that DUMP writes
-    public DumpCommands(Supplier<RdbVersion> version) {
-        this.version = version;
+    /// @param rdbVersion supplies the RDB version that DUMP writes
+    public DumpCommands(Supplier<RdbVersion> rdbVersion) {
+        this.rdbVersion = rdbVersion;
     }
 
     final Command dump = reads("dump key")
@@ -59,20 +59,20 @@ public final class DumpCommands implements Family {
     /// cannot represent the value, or if there is no memory for it.
     void dump(Call call) {
         var key = call.at(1);
-        try (var writer = new RdbWriter().writes(version.get(), call.clockMs());
+        try (var writer = new RdbWriter().writes(rdbVersion.get(), call.clockMs());
                 var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            writer.setGrowthCheck(bytes -> reserve(reservation, bytes));
-            dump(call, key, writer, reservation);
+            writer.setGrowthCheck(bytes -> reserveOrThrow(reservation, bytes));
+            replyWithPayload(call, key, writer, reservation);
         }
     }
 
-    private static void reserve(MemoryReservation reservation, long bytes) {
+    private static void reserveOrThrow(MemoryReservation reservation, long bytes) {
         if (!reservation.tryReserveNextStep(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
-    private static void dump(Call call, Slice key, RdbWriter writer, MemoryReservation reservation) {
+    private static void replyWithPayload(Call call, Slice key, RdbWriter writer, MemoryReservation reservation) {
         int version = writer.version().number();
         if (call.keys().type(key) == Type.STRING) {
             var value = call.strings().get(key);
@@ -80,7 +80,7 @@ public final class DumpCommands implements Family {
                 call.reply().nil();
                 return;
             }
-            call.expectWork(value.length() / BYTES_RESTORED_IN_A_STEP);
+            call.expectWork(value.length() / BYTES_PER_WORK_STEP);
             writer.writeTypeAndKey(RdbType.STRING);
             writer.writeString(value);
         } else {
@@ -89,25 +89,25 @@ public final class DumpCommands implements Family {
                 call.reply().nil();
                 return;
             }
-            call.expectWorkOnValue(key, BYTES_RESTORED_IN_A_STEP);
+            call.expectWorkOnValue(key, BYTES_PER_WORK_STEP);
             if (elements.type() == Type.LIST) {
                 // Its chunks are written as they are. So a list that is too large need not fill the memory first.
-                reserve(reservation, call.keys().memoryUsageBytes(key, Long.MAX_VALUE));
+                reserveOrThrow(reservation, call.keys().memoryUsageBytes(key, Long.MAX_VALUE));
             }
             if (elements.hasFieldExpiry()) {
-                version = versionWithTimes(writer.version());
+                version = versionForFieldExpiry(writer.version());
             }
             writer.writeCollection(elements);
         }
         writer.writeLittleEndian(version, 2);
         writer.writeLittleEndian(writer.checksum(), CHECKSUM_BYTES);
-        reserve(reservation, writer.size());
+        reserveOrThrow(reservation, writer.size());
         call.reply().bulk(writer.address(), writer.size());
     }
 
     /// Returns the RDB version for a hash with fields that expire. Fails if the version cannot store their expiry
     /// times, because a key must not lose them when MIGRATE moves it.
-    private static int versionWithTimes(RdbVersion version) {
+    private static int versionForFieldExpiry(RdbVersion version) {
         if (version.fieldExpiryFormat() == RdbVersion.FieldTimes.NONE) {
             throw CommandException.error("The hash has fields that expire, which version " + version.number()
                     + " of the format cannot express: see rdb-version");
@@ -115,7 +115,7 @@ public final class DumpCommands implements Family {
         return version == RdbVersion.AUTO ? RdbVersion.REDIS_7_4.number() : version.number();
     }
 
-    final Command restore = writes("restore" + RESTORE, GROWS)
+    final Command restore = writes("restore" + RESTORE_SYNTAX, GROWS)
             .does("Creates a key from a serialized value of DUMP.")
             .since("2.6.0", "O(N) where N is the size of the value")
             .keyAccess(KeyAccess.REPLACES)
@@ -150,7 +150,7 @@ public final class DumpCommands implements Family {
                 throw SYNTAX;
             }
         }
-        call.expectWork(call.at(3).length() / BYTES_RESTORED_IN_A_STEP);
+        call.expectWork(call.at(3).length() / BYTES_PER_WORK_STEP);
         var key = call.at(1);
         if (!replace && call.keys().exists(key)) {
             throw CommandException.BUSY_KEY;
@@ -160,8 +160,8 @@ public final class DumpCommands implements Family {
             throw CommandException.INVALID_TTL;
         }
         long expiresAt = ttl == 0 || isAbsolute ? ttl : ttl + call.clockMs();
-        requireWhole(call, call.at(3));
-        restore(call, key, call.at(3), expiresAt, ttl != 0 && !isAbsolute);
+        requireValidPayload(call, call.at(3));
+        storeValue(call, key, call.at(3), expiresAt, ttl != 0 && !isAbsolute);
         if (idleSeconds >= 0) {
             call.keys().setIdleSeconds(key, idleSeconds);
         }
@@ -174,7 +174,7 @@ public final class DumpCommands implements Family {
     /// Checks the version and the checksum, which are the last [RdbFile#PAYLOAD_FOOTER_BYTES].
     ///
     /// @return the number of bytes before them
-    static int verified(Slice payload) {
+    static int verifyFooter(Slice payload) {
         int content = payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES;
         if (content < 0) {
             throw CommandException.BAD_PAYLOAD_CHECKSUM;
@@ -191,10 +191,10 @@ public final class DumpCommands implements Family {
     }
 
     /// Checks that the payload is exactly one value, and not an empty collection.
-    private static void requireWhole(Call call, Slice payload) {
-        try (var reader = new RdbReader(payload.address(), verified(payload))) {
+    private static void requireValidPayload(Call call, Slice payload) {
+        try (var reader = new RdbReader(payload.address(), verifyFooter(payload))) {
             long bytes = reader.decompressedValueBytes();
-            call.expectWork(bytes / BYTES_RESTORED_IN_A_STEP);
+            call.expectWork(bytes / BYTES_PER_WORK_STEP);
             call.session().requireOffHeapRoom(bytes);
             call.requireMemory(bytes);
             var size = new ValueSize(call.streams().limits());
@@ -218,7 +218,7 @@ public final class DumpCommands implements Family {
         call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.entryWordsMax());
     }
 
-    private static void restore(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {
+    private static void storeValue(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {
         if (expiresAt != 0 && expiresAt <= call.nowMs()) {
             if (call.keys().delete(key)) {
                 call.journalAs(2).bulk(JournalKeywords.DEL);
@@ -255,7 +255,7 @@ public final class DumpCommands implements Family {
         record.bulk(JournalKeywords.ABSTTL);
     }
 
-    final Command restoreAsking = writes("restore-asking" + RESTORE, GROWS, ASKING)
+    final Command restoreAsking = writes("restore-asking" + RESTORE_SYNTAX, GROWS, ASKING)
             .does("Like RESTORE, for a slot that is being imported.")
             .since("3.0.0", "O(N) where N is the size of the value")
             .keyAccess(KeyAccess.REPLACES)

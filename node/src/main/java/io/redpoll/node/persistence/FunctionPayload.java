@@ -20,10 +20,10 @@ public final class FunctionPayload {
 
     /// Converts libraries to this format.
     ///
-    /// @param texts the source texts of the libraries
-    public static byte[] write(List<byte[]> texts) {
+    /// @param librarySources the source texts of the libraries
+    public static byte[] write(List<byte[]> librarySources) {
         try (var writer = new RdbWriter()) {
-            for (var text : texts) {
+            for (var text : librarySources) {
                 writer.writeByte(RdbOpcode.FUNCTION);
                 writer.writePlainString(text);
             }
@@ -38,8 +38,8 @@ public final class FunctionPayload {
     ///
     /// @param textBytesMax a longer text is refused before it is decompressed
     /// @throws CommandException if the bytes are damaged, or of a newer format
-    public static void read(Slice payload, int textBytesMax, Consumer<Slice> visitor) {
-        try (var reader = new RdbReader(payload.address(), DumpCommands.verified(payload));
+    public static void forEachLibrary(Slice payload, int textBytesMax, Consumer<Slice> visitor) {
+        try (var reader = new RdbReader(payload.address(), DumpCommands.verifyFooter(payload));
                 var text = new RdbString()) {
             while (!reader.isAtEnd()) {
                 if (reader.readByte() != RdbOpcode.FUNCTION) {

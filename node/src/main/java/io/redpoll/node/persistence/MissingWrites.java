@@ -23,34 +23,34 @@ public final class MissingWrites {
     private volatile long resumableFrom;
 
     /// Called if a record of the journal could not be applied.
-    public void applyFailed() {
-        raiseTo(Level.SOME);
+    public void onApplyFailed() {
+        raiseLevelTo(Level.SOME);
     }
 
     /// Called if a write of this node's own append-only file failed in a load, as after a downgrade. It counts as
     /// missing only once this node follows a master, which has it.
-    void skippedInLoad() {
+    void onWriteSkippedInLoad() {
         hasSkippedInLoad = true;
     }
 
-    void dataDeleted() {
-        raiseTo(Level.ALL);
+    void onDataDeleted() {
+        raiseLevelTo(Level.ALL);
     }
 
-    void replayFailed() {
-        raiseTo(Level.ALL_UNTIL_RESTART);
+    void onReplayFailed() {
+        raiseLevelTo(Level.ALL_UNTIL_RESTART);
     }
 
-    private synchronized void raiseTo(Level reached) {
+    private synchronized void raiseLevelTo(Level reached) {
         if (level.compareTo(reached) < 0) {
             level = reached;
         }
     }
 
     /// Called before this node follows a master.
-    public void beforeFollowing() {
+    public void beforeReplicating() {
         if (hasSkippedInLoad) {
-            raiseTo(Level.SOME);
+            raiseLevelTo(Level.SOME);
         }
     }
 
@@ -65,7 +65,7 @@ public final class MissingWrites {
 
     /// Accepts the loss: from now on, this node's data is the shard's data. Called when this node becomes the master
     /// although it lacks a write, before it serves clients.
-    public void accept(long journalEnd) {
+    public void acceptLoss(long journalEnd) {
         clear();
         resumableFrom = journalEnd;
     }
@@ -77,7 +77,7 @@ public final class MissingWrites {
         resumableFrom = 0;
     }
 
-    public boolean any() {
+    public boolean hasAny() {
         return level != Level.NONE;
     }
 

@@ -24,26 +24,26 @@ import org.jspecify.annotations.Nullable;
 final class OverwrittenRecords<T extends SnapshotSink> {
     private static final int REPORTED_BYTES_MIN = 1 << 20;
 
-    private final Buffer small;
-    private final Buffer large;
-    private final ToLongFunction<T> bytes;
+    private final Buffer smallValues;
+    private final Buffer largeValues;
+    private final ToLongFunction<T> pendingBytesOf;
 
-    private volatile boolean overrun;
-    private volatile boolean closed;
-    private volatile LongConsumer onGrowth = size -> {};
+    private volatile boolean isOverrun;
+    private volatile boolean isClosed;
+    private volatile LongConsumer growthListener = size -> {};
 
     /// @param newPart gets the purpose for a [TemporaryFile]
-    /// @param bytes the number of bytes in a part that were not taken yet
-    OverwrittenRecords(Function<String, T> newPart, ToLongFunction<T> bytes) {
-        this.small = new Buffer(newPart.apply("old-values-"));
-        this.large = new Buffer(newPart.apply("large-old-values-"));
-        this.bytes = bytes;
+    /// @param pendingBytesOf the number of bytes in a part that were not taken yet
+    OverwrittenRecords(Function<String, T> newPart, ToLongFunction<T> pendingBytesOf) {
+        this.smallValues = new Buffer(newPart.apply("old-values-"));
+        this.largeValues = new Buffer(newPart.apply("large-old-values-"));
+        this.pendingBytesOf = pendingBytesOf;
     }
 
     private final class Buffer implements SnapshotSink {
         final T part;
-        volatile long size;
-        volatile long largestRecord;
+        volatile long pendingBytes;
+        volatile long largestRecordBytes;
         private long reportedBytes;
 
         Buffer(T part) {
@@ -51,82 +51,87 @@ final class OverwrittenRecords<T extends SnapshotSink> {
         }
 
         @Override
-        public synchronized void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        public synchronized void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
             if (hasRoom()) {
                 try {
-                    part.string(database, key, value, expiresAtMs, mark);
-                    measure();
+                    part.onString(database, key, value, expiresAtMs, mark);
+                    updatePendingBytes();
                 } catch (OutOfMemoryError
                         | UncheckedIOException
                         | BufferTooLongException e) { // the snapshot fails, the command does not
-                    overrun = true;
+                    isOverrun = true;
                 }
             }
         }
 
         @Override
-        public synchronized void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        public synchronized void onCollection(
+                int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
             if (hasRoom()) {
                 try {
-                    part.elements(database, key, value, expiresAtMs, mark);
-                    measure();
+                    part.onCollection(database, key, value, expiresAtMs, mark);
+                    updatePendingBytes();
                 } catch (OutOfMemoryError | UncheckedIOException | BufferTooLongException e) {
-                    overrun = true;
+                    isOverrun = true;
                 }
             }
         }
 
         /// Called after a record was added.
-        private void measure() {
-            long now = bytes.applyAsLong(part);
-            if (now - size > largestRecord) {
-                largestRecord = now - size;
+        private void updatePendingBytes() {
+            long now = pendingBytesOf.applyAsLong(part);
+            if (now - pendingBytes > largestRecordBytes) {
+                largestRecordBytes = now - pendingBytes;
             }
-            size = now;
-            if (Math.abs(size() - reportedBytes) >= REPORTED_BYTES_MIN) {
-                reportedBytes = size();
-                onGrowth.accept(reportedBytes);
+            pendingBytes = now;
+            if (Math.abs(totalPendingBytes() - reportedBytes) >= REPORTED_BYTES_MIN) {
+                reportedBytes = totalPendingBytes();
+                growthListener.accept(reportedBytes);
             }
         }
 
-        synchronized <R> @Nullable R take(Function<T, @Nullable R> take) {
+        synchronized <R> @Nullable R takePiece(Function<T, @Nullable R> take) {
             var piece = take.apply(part);
-            size = bytes.applyAsLong(part);
+            pendingBytes = pendingBytesOf.applyAsLong(part);
             return piece;
         }
     }
 
-    SnapshotSink ofSmallValues() {
-        return small;
+    SnapshotSink smallValueSink() {
+        return smallValues;
     }
 
-    SnapshotSink ofLargeValues() {
-        return large;
+    SnapshotSink largeValueSink() {
+        return largeValues;
     }
 
-    /// Sets a listener for the [#size()]. It is called when the size has changed by a megabyte or more.
-    void onGrowth(LongConsumer listener) {
-        onGrowth = listener;
-        forEach(_ -> {}); // waits for calls of the former listener
+    /// Sets a listener for the [#totalPendingBytes()]. It is called when the size has changed by a megabyte or
+    /// more.
+    void setGrowthListener(LongConsumer listener) {
+        growthListener = listener;
+        forEachPart(_ -> {}); // waits for calls of the former listener
     }
 
     /// The number of bytes that were not taken yet, without a record that is being added.
-    long size() {
-        return small.size + large.size;
+    long totalPendingBytes() {
+        return smallValues.pendingBytes + largeValues.pendingBytes;
     }
 
     private boolean hasRoom() {
         // The largest record is not counted, so that a single record may exceed the limit.
-        if (size() - Math.max(small.largestRecord, large.largestRecord) >= SnapshotEncoder.OVERRUN_BYTES) {
-            overrun = true;
+        if (totalPendingBytes() - Math.max(smallValues.largestRecordBytes, largeValues.largestRecordBytes)
+                >= SnapshotEncoder.OVERRUN_BYTES) {
+            isOverrun = true;
         }
-        return !overrun && !closed;
+        return !isOverrun && !isClosed;
     }
 
     /// Takes a piece from a wanted part, the fuller one first; null if none has one.
-    <R> @Nullable R take(Predicate<T> isWanted, Function<T, @Nullable R> take) {
-        for (var buffer : large.size > small.size ? List.of(large, small) : List.of(small, large)) {
-            var piece = isWanted.test(buffer.part) ? buffer.take(take) : null;
+    <R> @Nullable R takePiece(Predicate<T> isWanted, Function<T, @Nullable R> take) {
+        for (var buffer : largeValues.pendingBytes > smallValues.pendingBytes
+                ? List.of(largeValues, smallValues)
+                : List.of(smallValues, largeValues)) {
+            var piece = isWanted.test(buffer.part) ? buffer.takePiece(take) : null;
             if (piece != null) {
                 return piece;
             }
@@ -135,14 +140,14 @@ final class OverwrittenRecords<T extends SnapshotSink> {
     }
 
     /// The sum of a number of each part.
-    long sum(ToLongFunction<T> number) {
+    long sumOverParts(ToLongFunction<T> number) {
         long[] sum = {0};
-        forEach(part -> sum[0] += number.applyAsLong(part));
+        forEachPart(part -> sum[0] += number.applyAsLong(part));
         return sum[0];
     }
 
-    void forEach(Consumer<T> action) {
-        for (var buffer : List.of(small, large)) {
+    void forEachPart(Consumer<T> action) {
+        for (var buffer : List.of(smallValues, largeValues)) {
             synchronized (buffer) {
                 action.accept(buffer.part);
             }
@@ -150,16 +155,16 @@ final class OverwrittenRecords<T extends SnapshotSink> {
     }
 
     boolean isOverrun() {
-        return overrun;
+        return isOverrun;
     }
 
     /// Frees the parts, and drops all further records.
     void close(Consumer<T> free) {
-        closed = true;
-        for (var buffer : List.of(small, large)) {
+        isClosed = true;
+        for (var buffer : List.of(smallValues, largeValues)) {
             synchronized (buffer) {
                 free.accept(buffer.part);
-                buffer.size = 0;
+                buffer.pendingBytes = 0;
             }
         }
     }

@@ -24,13 +24,13 @@ import java.util.concurrent.Executor;
 public final class PersistenceCommands implements Family {
     private final Rewriter rewriter;
     private final Saver saver;
-    private final Executor background;
+    private final Executor backgroundExecutor;
 
-    /// @param background runs commands that wait for the disk
-    public PersistenceCommands(Rewriter rewriter, Saver saver, Executor background) {
+    /// @param backgroundExecutor runs commands that wait for the disk
+    public PersistenceCommands(Rewriter rewriter, Saver saver, Executor backgroundExecutor) {
         this.rewriter = rewriter;
         this.saver = saver;
-        this.background = background;
+        this.backgroundExecutor = backgroundExecutor;
     }
 
     @Override
@@ -46,11 +46,11 @@ public final class PersistenceCommands implements Family {
     /// Replies with a status message, or with an error if a rewrite is in progress. If `appendonly` is off, the
     /// resulting files contain the data of that moment.
     void bgrewriteaof(Call call) {
-        if (!rewriter.isRunning() && rewriter.mustPause()) {
+        if (!rewriter.isRunning() && rewriter.isRateLimited()) {
             throw CommandException.error(
                     "Can't execute an AOF background rewriting: too many have failed, try again later");
         }
-        if (!rewriter.request()) {
+        if (!rewriter.requestRewrite()) {
             throw CommandException.REWRITE_IN_PROGRESS;
         }
         call.reply().simple("Background append only file rewriting started");
@@ -69,7 +69,7 @@ public final class PersistenceCommands implements Family {
         var session = call.session();
         var work = BackgroundWork.begin(0);
         session.beginWait(() -> {});
-        background.execute(() -> {
+        backgroundExecutor.execute(() -> {
             boolean saved;
             try {
                 saved = saver.save();
@@ -93,7 +93,7 @@ public final class PersistenceCommands implements Family {
     /// instead. CANCEL cancels a save that is in progress or scheduled.
     void bgsave(Call call) {
         if (call.count() == 2 && call.at(1).is("CANCEL")) {
-            if (!saver.cancelSaving()) {
+            if (!saver.cancelBackgroundSave()) {
                 throw CommandException.error("Background saving is currently not in progress or scheduled");
             }
             call.reply().simple("Background saving cancelled");

@@ -9,23 +9,29 @@ import java.util.List;
 /// `# Persistence` of INFO.
 public final class PersistenceSection implements InfoSection {
     /// Always 0, because this server does not fork.
-    private static final List<String> FORK = List.of("current_cow_peak", "current_cow_size", "current_cow_size_age");
+    private static final List<String> FORK_FIELD_NAMES =
+            List.of("current_cow_peak", "current_cow_size", "current_cow_size_age");
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Journal journal;
     private final Recovery recovery;
     private final Rewriter rewriter;
     private final Saver saver;
-    private final DiskSpace space;
+    private final DiskSpace diskSpace;
 
     public PersistenceSection(
-            ServingState state, Journal journal, Recovery recovery, Rewriter rewriter, Saver saver, DiskSpace space) {
-        this.state = state;
+            ServingState servingState,
+            Journal journal,
+            Recovery recovery,
+            Rewriter rewriter,
+            Saver saver,
+            DiskSpace diskSpace) {
+        this.servingState = servingState;
         this.journal = journal;
         this.recovery = recovery;
         this.rewriter = rewriter;
         this.saver = saver;
-        this.space = space;
+        this.diskSpace = diskSpace;
     }
 
     @Override
@@ -35,40 +41,40 @@ public final class PersistenceSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        var writer = recovery.file().writer();
-        to.line("loading", state.is(ServingState.LOADING));
+        var writer = recovery.appendOnlyFile().writer();
+        to.line("loading", servingState.is(ServingState.LOADING));
         to.line("async_loading", 0);
-        for (var name : FORK) {
+        for (var name : FORK_FIELD_NAMES) {
             to.line(name, 0);
         }
         to.line("current_fork_perc", 0, 2);
         var saved = saver.progress();
-        to.line("current_save_keys_processed", saved.keys());
+        to.line("current_save_keys_processed", saved.savedKeys());
         to.line("current_save_keys_total", saved.totalKeys());
         to.line("rdb_changes_since_last_save", saver.changes());
         to.line("rdb_bgsave_in_progress", saver.isRunning());
         to.line("rdb_last_save_time", saver.lastSavedMs() / 1000);
-        to.line("rdb_last_bgsave_status", saver.lastFailed() ? "err" : "ok");
-        to.line("rdb_last_bgsave_time_sec", saver.lastSeconds());
-        to.line("rdb_current_bgsave_time_sec", saver.currentSeconds());
-        to.line("rdb_saves", saver.count());
+        to.line("rdb_last_bgsave_status", saver.hasLastSaveFailed() ? "err" : "ok");
+        to.line("rdb_last_bgsave_time_sec", saver.lastDurationSeconds());
+        to.line("rdb_current_bgsave_time_sec", saver.currentDurationSeconds());
+        to.line("rdb_saves", saver.completedCount());
         to.line("rdb_last_cow_size", 0);
         to.line("rdb_last_load_keys_expired", recovery.loader().progress().keysExpired());
         to.line("rdb_last_load_keys_loaded", recovery.loader().progress().keysLoaded());
-        boolean isAppendOnly = recovery.file().isAppendOnly();
+        boolean isAppendOnly = recovery.appendOnlyFile().isAppendOnly();
         to.line("aof_enabled", isAppendOnly);
         to.line("aof_rewrite_in_progress", rewriter.isRunning());
         to.line("aof_rewrite_scheduled", rewriter.isRequested());
-        to.line("aof_last_rewrite_time_sec", rewriter.lastSeconds());
-        to.line("aof_current_rewrite_time_sec", rewriter.currentSeconds());
-        to.line("aof_last_bgrewrite_status", rewriter.lastFailed() ? "err" : "ok");
-        to.line("aof_rewrites", rewriter.count());
+        to.line("aof_last_rewrite_time_sec", rewriter.lastDurationSeconds());
+        to.line("aof_current_rewrite_time_sec", rewriter.currentDurationSeconds());
+        to.line("aof_last_bgrewrite_status", rewriter.hasLastRewriteFailed() ? "err" : "ok");
+        to.line("aof_rewrites", rewriter.completedCount());
         to.line("aof_rewrites_consecutive_failures", rewriter.consecutiveFailures());
-        to.line("aof_last_write_status", state.is(ServingState.DISK_FULL) ? "err" : "ok");
+        to.line("aof_last_write_status", servingState.is(ServingState.DISK_FULL) ? "err" : "ok");
         to.line("aof_last_cow_size", 0);
         to.line("module_fork_in_progress", 0);
         to.line("module_fork_last_cow_size", 0);
-        to.line("aof_commands_loaded", recovery.loader().loadedCommands());
+        to.line("aof_commands_loaded", recovery.loader().loadedCommandCount());
         if (writer != null && isAppendOnly) {
             to.line("aof_current_size", writer.totalBytes());
             to.line("aof_base_size", writer.baselineBytes());
@@ -78,10 +84,10 @@ public final class PersistenceSection implements InfoSection {
             to.line("aof_delayed_fsync", 0);
             to.line("aof_durable_offset", journal.file().durable());
         }
-        var bytes = space.latest();
+        var bytes = diskSpace.latestMeasurement();
         to.line("disk_free_bytes", bytes.free());
         to.line("disk_total_bytes", bytes.total());
-        if (state.is(ServingState.LOADING)) {
+        if (servingState.is(ServingState.LOADING)) {
             recovery.loader().progress().write(to);
         }
     }

@@ -31,49 +31,49 @@ final class PieceQueue implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(PieceQueue.class.getName());
 
     /// This much always stays in memory, so that a snapshot of small values needs no file.
-    private static final int MEMORY_BYTES_MIN = 2 * SnapshotEncoder.FULL_BYTES;
+    private static final int MEMORY_BYTES_MIN = 2 * SnapshotEncoder.BUFFER_FULL_BYTES;
 
     /// The queue takes at most this fraction of the ceiling, and leaves as much free.
-    private static final int CEILING_PARTS = 16;
+    private static final int CEILING_SHARE_DIVISOR = 16;
 
     /// The limit of the file, as a multiple of the ceiling. Commands repeat their key, so they have no other bound.
-    private static final int FILE_CEILINGS_MAX = 16;
+    private static final int FILE_TO_CEILING_RATIO_MAX = 16;
 
     /// How long a large piece waits for memory that others have only reserved.
     private static final int RESERVATION_WAIT_MS_MAX = 1_000;
 
     /// Without a ceiling, the file may be as large as the machine's memory, and the queue may take its buffers.
-    private static final ProcessMemoryLimit MACHINE = ProcessMemoryLimit.ofMachine();
+    private static final ProcessMemoryLimit MACHINE_MEMORY = ProcessMemoryLimit.ofMachine();
 
     /// @param bytes null if the piece is in the file
     private record Entry(@Nullable ByteBuf bytes, int length) {}
 
-    private final Path path;
+    private final Path spillPath;
     private final MemoryCeiling ceiling;
-    private final MemoryReservation room;
+    private final MemoryReservation memoryReservation;
     private final Queue<Entry> entries = new ArrayDeque<>();
-    private @Nullable FileChannel file;
+    private @Nullable FileChannel spillFile;
     private long memoryBytes;
     private long readPosition;
     private long writePosition;
 
     /// @param purpose for the name of the file: see [TemporaryFile]
     PieceQueue(Path directory, String purpose, MemoryCeiling ceiling) {
-        this.path = TemporaryFile.in(directory, purpose, "rdb");
+        this.spillPath = TemporaryFile.pathIn(directory, purpose, "rdb");
         this.ceiling = ceiling;
-        this.room = new MemoryReservation(ceiling);
+        this.memoryReservation = new MemoryReservation(ceiling);
     }
 
     /// The length above which a string should be spread over several pieces. Four copies of a shorter one fit into the
     /// margin of the ceiling.
     long stringBytesMax() {
         long bytes = ceiling.bytes();
-        return bytes == 0 ? Long.MAX_VALUE : Math.min(bytes / CEILING_PARTS / 4, (4 << 20) + bytes / 512);
+        return bytes == 0 ? Long.MAX_VALUE : Math.min(bytes / CEILING_SHARE_DIVISOR / 4, (4 << 20) + bytes / 512);
     }
 
     /// Adds a piece. The queue owns it from now on, also if this fails.
     void add(ByteBuf piece) {
-        room.close();
+        memoryReservation.close();
         int length = piece.readableBytes();
         if (fitsInMemory(memoryBytes + length)) {
             entries.add(new Entry(piece, length));
@@ -91,31 +91,32 @@ final class PieceQueue implements AutoCloseable {
     }
 
     private boolean fitsInMemory(long bytes) {
-        long share = ceiling.bytes() == 0 ? MACHINE.bufferBytes() : ceiling.bytes() / CEILING_PARTS;
+        long share = ceiling.bytes() == 0 ? MACHINE_MEMORY.bufferBytes() : ceiling.bytes() / CEILING_SHARE_DIVISOR;
         return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && share <= ceiling.availableBytes());
     }
 
     private void write(ByteBuf piece) throws IOException {
-        if (writePosition > (ceiling.bytes() == 0 ? MACHINE.bytes() : FILE_CEILINGS_MAX * ceiling.bytes())) {
+        if (writePosition
+                > (ceiling.bytes() == 0 ? MACHINE_MEMORY.bytes() : FILE_TO_CEILING_RATIO_MAX * ceiling.bytes())) {
             throw new IOException("the file has reached %d bytes".formatted(writePosition));
         }
         long end = writePosition;
         while (piece.isReadable()) {
-            end += piece.readBytes(file(), end, piece.readableBytes());
+            end += piece.readBytes(openSpillFileIfNeeded(), end, piece.readableBytes());
         }
         writePosition = end;
     }
 
-    private FileChannel file() throws IOException {
-        if (file == null) {
-            file = PrivateFiles.open(
-                    path,
+    private FileChannel openSpillFileIfNeeded() throws IOException {
+        if (spillFile == null) {
+            spillFile = PrivateFiles.open(
+                    spillPath,
                     StandardOpenOption.CREATE_NEW,
                     StandardOpenOption.READ,
                     StandardOpenOption.WRITE,
                     StandardOpenOption.DELETE_ON_CLOSE);
         }
-        return file;
+        return spillFile;
     }
 
     boolean isEmpty() {
@@ -123,7 +124,7 @@ final class PieceQueue implements AutoCloseable {
     }
 
     /// The bytes of all pieces, in memory and in the file.
-    long size() {
+    long totalBytes() {
         return memoryBytes + writePosition - readPosition;
     }
 
@@ -132,18 +133,19 @@ final class PieceQueue implements AutoCloseable {
         var entry = entries.remove();
         var bytes = entry.bytes();
         if (bytes == null) {
-            return read(entry.length());
+            return readSpilledPiece(entry.length());
         }
         memoryBytes -= entry.length();
         return bytes;
     }
 
-    private ByteBuf read(int length) {
-        reserve(length);
+    private ByteBuf readSpilledPiece(int length) {
+        reserveMemoryFor(length);
         var piece = GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, length);
-        try (room) {
+        try (memoryReservation) {
             while (piece.isWritable()) {
-                if (piece.writeBytes(file(), readPosition + piece.writerIndex(), piece.writableBytes()) < 0) {
+                if (piece.writeBytes(openSpillFileIfNeeded(), readPosition + piece.writerIndex(), piece.writableBytes())
+                        < 0) {
                     throw new EOFException();
                 }
             }
@@ -160,9 +162,9 @@ final class PieceQueue implements AutoCloseable {
     }
 
     /// Reserves the memory for an unusually large piece until it is [added][#add(ByteBuf)]; fails if there is none.
-    void reserve(long pieceBytes) {
+    void reserveMemoryFor(long pieceBytes) {
         boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringBytesMax();
-        for (int waitedMs = 0; isLarge && !room.tryReserveNextStep(pieceBytes); waitedMs++) {
+        for (int waitedMs = 0; isLarge && !memoryReservation.tryReserveNextStep(pieceBytes); waitedMs++) {
             if (waitedMs == RESERVATION_WAIT_MS_MAX || !ceiling.hasRoom(pieceBytes)) {
                 throw failure("no memory for a command of %d bytes".formatted(pieceBytes));
             }
@@ -171,7 +173,7 @@ final class PieceQueue implements AutoCloseable {
     }
 
     private UncheckedIOException failure(IOException cause) {
-        return failure("cannot buffer a large value in " + path + ": " + ErrorText.of(cause));
+        return failure("cannot buffer a large value in " + spillPath + ": " + ErrorText.of(cause));
     }
 
     private static UncheckedIOException failure(String reason) {
@@ -182,7 +184,7 @@ final class PieceQueue implements AutoCloseable {
     /// Drops all pieces.
     @Override
     public void close() {
-        room.close();
+        memoryReservation.close();
         for (var entry = entries.poll(); entry != null; entry = entries.poll()) {
             var bytes = entry.bytes();
             if (bytes != null) {
@@ -192,11 +194,11 @@ final class PieceQueue implements AutoCloseable {
         memoryBytes = 0;
         readPosition = writePosition;
         try {
-            if (file != null) {
-                file.close();
+            if (spillFile != null) {
+                spillFile.close();
             }
         } catch (IOException e) {
-            LOG.log(Level.WARNING, "Cannot close temporary file " + path, e);
+            LOG.log(Level.WARNING, "Cannot close temporary file " + spillPath, e);
         }
     }
 }

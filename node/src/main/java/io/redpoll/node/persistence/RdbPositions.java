@@ -10,10 +10,10 @@ final class RdbPositions {
     private final Journal journal;
     private final Supplier<String> owner;
 
-    private volatile @Nullable SavedPosition loaded;
+    private volatile @Nullable SavedPosition loadedPosition;
 
     /// The generation of the journal after the start. It changes whenever the data is replaced.
-    private volatile long generation = -1;
+    private volatile long resetGenerationAtStart = -1;
 
     /// @param owner returns this node's present [SavedPosition#owner()]
     RdbPositions(Journal journal, Supplier<String> owner) {
@@ -22,23 +22,23 @@ final class RdbPositions {
     }
 
     /// @param found null if the file has no position
-    void noteLoaded(@Nullable SavedPosition found) {
-        loaded = found;
+    void setLoadedPosition(@Nullable SavedPosition found) {
+        loadedPosition = found;
     }
 
     /// Called when the start has loaded all files, and has set the position of the journal.
-    void noteStarted() {
-        generation = journal.file().resetGeneration();
+    void onStartupLoadDone() {
+        resetGenerationAtStart = journal.file().resetGeneration();
     }
 
     /// The position in the file that the start has loaded. It is null if there is none, if it is from another node or
     /// shard, or if the data was replaced since.
     @Nullable
-    SavedPosition own() {
-        var found = loaded;
+    SavedPosition ownLoadedPosition() {
+        var found = loadedPosition;
         return found != null
                         && found.isWrittenBy(owner.get())
-                        && generation == journal.file().resetGeneration()
+                        && resetGenerationAtStart == journal.file().resetGeneration()
                 ? found
                 : null;
     }
@@ -46,7 +46,7 @@ final class RdbPositions {
     /// Continues the journal from the loaded position, so that neither this node nor its replicas need a full
     /// resynchronization. Does nothing for a [lossy][SavedPosition#asLossy()] file.
     void continueJournal() {
-        var found = loaded;
+        var found = loadedPosition;
         if (found != null && found.owner().equals(owner.get())) {
             journal.resetTo(found.offset(), found.epochs());
             journal.activate();
@@ -56,12 +56,14 @@ final class RdbPositions {
     /// Whether the journal does not continue the loaded file, and nothing was written since. That file is then lossy,
     /// or has become the base of a log.
     boolean isUnchangedBase() {
-        return own() != null && journal.end() == 0 && journal.epochs().starts().isEmpty();
+        return ownLoadedPosition() != null
+                && journal.end() == 0
+                && journal.epochs().starts().isEmpty();
     }
 
     /// The position of the present data.
-    SavedPosition current() {
-        var base = own();
+    SavedPosition currentPosition() {
+        var base = ownLoadedPosition();
         return base != null && isUnchangedBase()
                 ? base
                 : new SavedPosition(owner.get(), journal.end(), journal.epochs());

@@ -45,23 +45,23 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     private final RdbVersion version;
     private final boolean savesIdleTime;
     private final boolean savesFrequency;
-    private final long[] keys;
-    private final long[] volatileKeys;
-    private final AtomicIntegerArray begun;
-    private final AtomicLong records = new AtomicLong();
+    private final long[] keyCountByDb;
+    private final long[] volatileKeyCountByDb;
+    private final AtomicIntegerArray hasResizeHintByDb;
+    private final AtomicLong recordCount = new AtomicLong();
     private final NativeBytes textBytes = new NativeBytes();
 
     /// Used by the thread that runs the snapshot.
-    private final Part walked;
+    private final Part snapshotThreadPart;
 
     /// Used by all other threads.
-    private final OverwrittenRecords<Part> overwritten;
+    private final OverwrittenRecords<Part> overwrittenRecords;
 
     /// Null if nothing is compressed. Used by the thread that takes pieces.
-    private final @Nullable RdbWriter compressing;
+    private final @Nullable RdbWriter compressingWriter;
 
     /// The part with the rest of a value, if the last piece ended within it. Used by the thread that takes pieces.
-    private @Nullable Part unfinished;
+    private @Nullable Part unfinishedPart;
 
     /// @param policy determines whether the file contains when or how often keys were used
     /// @param version the version of the RDB format
@@ -74,31 +74,31 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             Path directory,
             MemoryCeiling ceiling) {
         int splitBytes = ceiling.bytes() == 0 ? SPLIT_BYTES : LIMITED_SPLIT_BYTES;
-        this.walked = new Part(new PieceQueue(directory, "values-", ceiling), splitBytes);
-        this.overwritten = new OverwrittenRecords<>(
+        this.snapshotThreadPart = new Part(new PieceQueue(directory, "values-", ceiling), splitBytes);
+        this.overwrittenRecords = new OverwrittenRecords<>(
                 purpose -> new Part(new PieceQueue(directory, purpose, ceiling), splitBytes), Part::size);
         this.version = version;
         this.keyspace = keyspace;
         this.savesFrequency = policy.tracksFrequency();
         this.savesIdleTime = policy.tracksRecency();
-        this.keys = new long[keyspace.databaseCount()];
-        this.volatileKeys = new long[keyspace.databaseCount()];
-        this.begun = new AtomicIntegerArray(keyspace.databaseCount());
-        this.compressing =
+        this.keyCountByDb = new long[keyspace.databaseCount()];
+        this.volatileKeyCountByDb = new long[keyspace.databaseCount()];
+        this.hasResizeHintByDb = new AtomicIntegerArray(keyspace.databaseCount());
+        this.compressingWriter =
                 compresses ? new RdbWriter().withInitialBytes(BUFFER_BYTES).withCompression(true) : null;
-        walked.writer.withCompressibleRanges(compresses);
-        overwritten.forEach(part -> part.writer.withCompressibleRanges(compresses));
+        snapshotThreadPart.writer.withCompressibleRanges(compresses);
+        overwrittenRecords.forEachPart(part -> part.writer.withCompressibleRanges(compresses));
     }
 
     /// Bytes that are being collected.
     private final class Part implements SnapshotSink {
         final RdbWriter writer = new RdbWriter().withInitialBytes(BUFFER_BYTES);
-        private final PieceQueue full;
-        private int database = NO_DATABASE;
+        private final PieceQueue fullPieces;
+        private int selectedDatabase = NO_DATABASE;
 
-        Part(PieceQueue full, int splitBytes) {
-            this.full = full;
-            writer.withSplitting(splitBytes, full.stringBytesMax(), this::enqueue);
+        Part(PieceQueue fullPieces, int splitBytes) {
+            this.fullPieces = fullPieces;
+            writer.withSplitting(splitBytes, fullPieces.stringBytesMax(), this::enqueue);
         }
 
         /// Appends the positions of the strings and their number to the bytes, because they could fill the heap.
@@ -108,11 +108,11 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             for (int number : piece.compressibleRanges) {
                 bytes.writeInt(number);
             }
-            full.add(bytes.writeInt(piece.compressibleRanges.length));
+            fullPieces.add(bytes.writeInt(piece.compressibleRanges.length));
         }
 
         private RdbWriter.Piece dequeue() {
-            var bytes = full.remove();
+            var bytes = fullPieces.remove();
             var strings = new int[bytes.getInt(bytes.writerIndex() - Integer.BYTES)];
             int end = bytes.writerIndex() - (strings.length + 1) * Integer.BYTES;
             Arrays.setAll(strings, i -> bytes.getInt(end + i * Integer.BYTES));
@@ -120,29 +120,29 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         }
 
         long size() {
-            return full.size() + writer.size();
+            return fullPieces.totalBytes() + writer.size();
         }
 
         @Override
         public boolean isFull() {
-            return size() >= FULL_BYTES;
+            return size() >= BUFFER_FULL_BYTES;
         }
 
         @Override
-        public void string(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
-            before(keysDatabase, expiresAtMs, mark);
+        public void onString(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
+            writeRecordPrefix(keysDatabase, expiresAtMs, mark);
             writer.writeEntry(key, value);
         }
 
         @Override
-        public void elements(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            before(keysDatabase, expiresAtMs, mark);
+        public void onCollection(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+            writeRecordPrefix(keysDatabase, expiresAtMs, mark);
             writer.writeEntry(key, value);
         }
 
-        private void before(int keysDatabase, long expiresAtMs, int mark) {
-            if (keysDatabase != database) {
-                select(keysDatabase);
+        private void writeRecordPrefix(int keysDatabase, long expiresAtMs, int mark) {
+            if (keysDatabase != selectedDatabase) {
+                writeSelectDatabase(keysDatabase);
             }
             if (expiresAtMs != Strings.NO_EXPIRY) {
                 writer.writeByte(RdbOpcode.EXPIRES_MS);
@@ -155,35 +155,35 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 writer.writeByte(RdbOpcode.FREQUENCY);
                 writer.writeByte(keyspace.frequency(mark));
             }
-            records.incrementAndGet();
+            recordCount.incrementAndGet();
         }
 
-        private void select(int number) {
+        private void writeSelectDatabase(int number) {
             writer.writeByte(RdbOpcode.SELECT_DATABASE);
             writer.writeLength(number);
-            database = number;
-            if (begun.compareAndSet(number, 0, 1)) {
+            selectedDatabase = number;
+            if (hasResizeHintByDb.compareAndSet(number, 0, 1)) {
                 writer.writeByte(RdbOpcode.RESIZE_DATABASE);
-                writer.writeLength(keys[number]);
-                writer.writeLength(volatileKeys[number]);
+                writer.writeLength(keyCountByDb[number]);
+                writer.writeLength(volatileKeyCountByDb[number]);
             }
         }
 
         /// Takes the next piece of the written bytes. The piece after it begins with its database number, unless this
         /// piece ends in the middle of a value.
-        RdbWriter.@Nullable Piece take() {
-            if (!full.isEmpty()) {
-                unfinished = this;
+        RdbWriter.@Nullable Piece takePiece() {
+            if (!fullPieces.isEmpty()) {
+                unfinishedPart = this;
                 return dequeue();
             }
-            unfinished = null;
-            database = NO_DATABASE;
+            unfinishedPart = null;
+            selectedDatabase = NO_DATABASE;
             return writer.takePiece();
         }
 
         void close() {
             writer.close();
-            full.close();
+            fullPieces.close();
         }
     }
 
@@ -194,25 +194,25 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     /// @param position the journal position for [SavedPosition]; empty to leave it out
     /// @param libraries source texts of the libraries of functions
     void begin(String redisVersion, long nowMs, @Nullable Rewrite base, String position, List<byte[]> libraries) {
-        for (int i = 0; i < keys.length; i++) {
-            keys[i] = keyspace.size(i);
-            volatileKeys[i] = keyspace.volatileKeyCount(i);
+        for (int i = 0; i < keyCountByDb.length; i++) {
+            keyCountByDb[i] = keyspace.size(i);
+            volatileKeyCountByDb[i] = keyspace.volatileKeyCount(i);
         }
-        overwritten.forEach(part -> part.writer.writes(version, nowMs));
-        var writer = walked.writer.writes(version, nowMs);
+        overwrittenRecords.forEachPart(part -> part.writer.writes(version, nowMs));
+        var writer = snapshotThreadPart.writer.writes(version, nowMs);
         writer.writeHeader();
         if (base != null) {
             writer.writeByte(RdbOpcode.AUX);
-            writer.writePlainString(text(Rewrite.AUX_FIELD_NAME));
-            writer.writePlainString(text(base.auxFieldValue()));
+            writer.writePlainString(utf8Slice(Rewrite.AUX_FIELD_NAME));
+            writer.writePlainString(utf8Slice(base.auxFieldValue()));
         }
-        aux("redis-ver", redisVersion);
-        aux("redis-bits", "64");
-        aux("ctime", Long.toString(nowMs / 1000));
-        aux("used-mem", Long.toString(keyspace.usedMemory()));
-        aux("aof-base", base != null ? "1" : "0");
+        writeAuxField("redis-ver", redisVersion);
+        writeAuxField("redis-bits", "64");
+        writeAuxField("ctime", Long.toString(nowMs / 1000));
+        writeAuxField("used-mem", Long.toString(keyspace.usedMemory()));
+        writeAuxField("aof-base", base != null ? "1" : "0");
         if (!position.isEmpty()) {
-            aux(SavedPosition.AUX_FIELD_NAME, position);
+            writeAuxField(SavedPosition.AUX_FIELD_NAME, position);
         }
         for (var library : libraries) {
             writer.writeByte(RdbOpcode.FUNCTION);
@@ -220,102 +220,103 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
         }
     }
 
-    private void aux(String name, String value) {
-        var writer = walked.writer;
+    private void writeAuxField(String name, String value) {
+        var writer = snapshotThreadPart.writer;
         writer.writeByte(RdbOpcode.AUX);
-        writer.writeString(text(name));
-        writer.writeString(text(value));
+        writer.writeString(utf8Slice(name));
+        writer.writeString(utf8Slice(value));
     }
 
     /// The text in UTF-8; valid until the next call.
-    private Slice text(String text) {
+    private Slice utf8Slice(String text) {
         return textBytes.of(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override
-    public SnapshotSink ofWalk() {
-        return walked;
+    public SnapshotSink forScanThread() {
+        return snapshotThreadPart;
     }
 
     @Override
-    public SnapshotSink ofLargeValues() {
-        return overwritten.ofLargeValues();
+    public SnapshotSink forLargeValues() {
+        return overwrittenRecords.largeValueSink();
     }
 
     @Override
-    public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        overwritten.ofSmallValues().string(database, key, value, expiresAtMs, mark);
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        overwrittenRecords.smallValueSink().onString(database, key, value, expiresAtMs, mark);
     }
 
     @Override
-    public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        overwritten.ofSmallValues().elements(database, key, value, expiresAtMs, mark);
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        overwrittenRecords.smallValueSink().onCollection(database, key, value, expiresAtMs, mark);
     }
 
     @Override
-    public void end() {
-        walked.writer.writeByte(RdbOpcode.END);
+    public void writeTrailer() {
+        snapshotThreadPart.writer.writeByte(RdbOpcode.END);
     }
 
     @Override
-    public long size() {
-        return walked.size() + overwritten.size();
+    public long pendingBytes() {
+        return snapshotThreadPart.size() + overwrittenRecords.totalPendingBytes();
     }
 
     @Override
-    public void onGrowth(LongConsumer listener) {
-        overwritten.onGrowth(listener);
+    public void setGrowthListener(LongConsumer listener) {
+        overwrittenRecords.setGrowthListener(listener);
     }
 
     @Override
     public boolean isOverrun() {
-        return overwritten.isOverrun();
+        return overwrittenRecords.isOverrun();
     }
 
     /// Takes the next piece. Strings are compressed here, not when records are added, because here no other thread has
     /// to wait for the compression.
     @Override
-    public @Nullable ByteBuf take() {
-        var piece = overwritten.take(part -> part == unfinished, Part::take);
+    public @Nullable ByteBuf takePiece() {
+        var piece = overwrittenRecords.takePiece(part -> part == unfinishedPart, Part::takePiece);
         if (piece == null) {
-            piece = walked.take();
+            piece = snapshotThreadPart.takePiece();
         }
         if (piece == null) {
-            piece = overwritten.take(_ -> true, Part::take);
+            piece = overwrittenRecords.takePiece(_ -> true, Part::takePiece);
         }
         if (piece == null) {
             return null;
         }
         var bytes = piece.bytes;
-        if (compressing == null || piece.compressibleRanges.length == 0) {
+        if (compressingWriter == null || piece.compressibleRanges.length == 0) {
             return bytes;
         }
-        compressing.copyAndCompress(bytes.memoryAddress(), bytes.readableBytes(), piece.compressibleRanges);
+        compressingWriter.copyAndCompress(bytes.memoryAddress(), bytes.readableBytes(), piece.compressibleRanges);
         bytes.release();
-        return compressing.takeBuffer();
+        return compressingWriter.takeBuffer();
     }
 
     @Override
-    public long records() {
-        return records.get();
+    public long recordCount() {
+        return recordCount.get();
     }
 
     /// Number of keys in the whole snapshot.
-    long totalRecords() {
-        return Arrays.stream(keys).sum();
+    long totalKeyCount() {
+        return Arrays.stream(keyCountByDb).sum();
     }
 
     /// How many hashes were written without the times at which their fields expire.
-    long hashesWithoutTimes() {
-        return walked.writer.hashesWithDroppedTtls() + overwritten.sum(part -> part.writer.hashesWithDroppedTtls());
+    long hashesWithLostFieldExpiry() {
+        return snapshotThreadPart.writer.hashesWithDroppedTtls()
+                + overwrittenRecords.sumOverParts(part -> part.writer.hashesWithDroppedTtls());
     }
 
     @Override
     public void close() {
-        overwritten.close(Part::close);
-        walked.close();
-        if (compressing != null) {
-            compressing.close();
+        overwrittenRecords.close(Part::close);
+        snapshotThreadPart.close();
+        if (compressingWriter != null) {
+            compressingWriter.close();
         }
     }
 }

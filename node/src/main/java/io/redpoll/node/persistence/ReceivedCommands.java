@@ -12,7 +12,7 @@ import java.util.logging.Logger;
 /// The commands of a snapshot in a temporary file, until all of them have arrived. Used by one thread.
 public final class ReceivedCommands implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ReceivedCommands.class.getName());
-    private static final int PART_BYTES = 4 << 20;
+    private static final int APPLY_CHUNK_BYTES = 4 << 20;
 
     private final Disk disk;
     private final Path path;
@@ -30,7 +30,7 @@ public final class ReceivedCommands implements AutoCloseable {
         file.writeAll("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
     }
 
-    public void add(ByteBuffer bytes) throws IOException {
+    public void append(ByteBuffer bytes) throws IOException {
         file.writeAll(bytes);
     }
 
@@ -40,14 +40,14 @@ public final class ReceivedCommands implements AutoCloseable {
             var all = disk.map(path, arena);
             long end = all.address() + all.byteSize();
             applier.begin();
-            long room = PART_BYTES;
+            long room = APPLY_CHUNK_BYTES;
             for (long at = all.address(); at < end; ) {
                 int part = (int) Math.min(room, end - at);
                 int done = applier.applyCompleteCommands(at, part);
                 if (done == 0 && (part == end - at || part == Integer.MAX_VALUE)) {
                     throw new IOException("the snapshot ends in the middle of a command");
                 }
-                room = done == 0 ? Math.min(2 * room, Integer.MAX_VALUE) : PART_BYTES;
+                room = done == 0 ? Math.min(2 * room, Integer.MAX_VALUE) : APPLY_CHUNK_BYTES;
                 at += done;
             }
         }

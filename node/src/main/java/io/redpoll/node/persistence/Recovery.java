@@ -36,15 +36,15 @@ public final class Recovery implements AutoCloseable {
     private final Supplier<String> shardId;
     private final Supplier<SnapshotConfig> snapshotConfig;
     private final Disk disk;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Journal journal;
     private final StoredLibraries libraries;
-    private final Supplier<Keyspace> keyspaces;
+    private final Supplier<Keyspace> keyspaceFactory;
 
-    private final MissingWrites missing = new MissingWrites();
-    private final RdbPositions positions;
-    private final AppendOnlyFile file;
+    private final MissingWrites missingWrites = new MissingWrites();
+    private final RdbPositions rdbPositions;
+    private final AppendOnlyFile appendOnlyFile;
     private final DataLoader loader;
     private final DataReloader reloader;
 
@@ -52,33 +52,52 @@ public final class Recovery implements AutoCloseable {
     private volatile long outdatedLogEnd = -1;
 
     /// @param shardId the id of this node's present shard
-    /// @param keyspaces creates further, empty keyspaces in the same memory
-    /// @param fatal must stop the process; the message of the error is for the operator
+    /// @param keyspaceFactory creates further, empty keyspaces in the same memory
+    /// @param onFatalError must stop the process; the message of the error is for the operator
     public Recovery(
             Supplier<String> shardId,
             JournalConfig config,
             Supplier<SnapshotConfig> snapshotConfig,
             Disk disk,
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Journal journal,
             Clock clock,
             Appliers appliers,
             StoredLibraries libraries,
-            Supplier<Keyspace> keyspaces,
-            Consumer<IOException> fatal) {
+            Supplier<Keyspace> keyspaceFactory,
+            Consumer<IOException> onFatalError) {
         this.shardId = shardId;
         this.snapshotConfig = snapshotConfig;
         this.disk = disk;
-        this.state = state;
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.journal = journal;
         this.libraries = libraries;
-        this.keyspaces = keyspaces;
-        positions = new RdbPositions(journal, () -> state.slotMap().ownNodeId() + "/" + shardId.get());
-        file = new AppendOnlyFile(config, shardId, disk, journal, clock, fatal);
-        loader = new DataLoader(snapshotConfig, disk, state, clock, appliers, libraries, file, positions, missing);
-        reloader = new DataReloader(disk, state, keyspace, journal, libraries, file, loader, missing, keyspaces, fatal);
+        this.keyspaceFactory = keyspaceFactory;
+        rdbPositions = new RdbPositions(journal, () -> servingState.slotMap().ownNodeId() + "/" + shardId.get());
+        appendOnlyFile = new AppendOnlyFile(config, shardId, disk, journal, clock, onFatalError);
+        loader = new DataLoader(
+                snapshotConfig,
+                disk,
+                servingState,
+                clock,
+                appliers,
+                libraries,
+                appendOnlyFile,
+                rdbPositions,
+                missingWrites);
+        reloader = new DataReloader(
+                disk,
+                servingState,
+                keyspace,
+                journal,
+                libraries,
+                appendOnlyFile,
+                loader,
+                missingWrites,
+                keyspaceFactory,
+                onFatalError);
     }
 
     /// Loads the append-only file if `appendonly` is on, and continues to write it; otherwise loads the RDB file.
@@ -89,24 +108,24 @@ public final class Recovery implements AutoCloseable {
     public @Nullable AofLoadResult start(Replay.Compaction compaction) throws IOException {
         var loaded = loadAtStart(compaction);
         keyspace.notifyLoaded();
-        positions.noteStarted();
-        file.applySettings();
-        loader.noteStarted(compaction);
+        rdbPositions.onStartupLoadDone();
+        appendOnlyFile.applyDeferredSettings();
+        loader.onStartupLoadDone(compaction);
         return loaded;
     }
 
     private @Nullable AofLoadResult loadAtStart(Replay.Compaction compaction) throws IOException {
-        TemporaryFile.deleteAbandoned(disk, file.config().directory());
+        TemporaryFile.deleteAbandoned(disk, appendOnlyFile.config().directory());
         var snapshot = snapshotConfig.get();
-        if (!file.config().isAppendOnly()) {
-            new OutdatedMark(file.config(), disk).writeOrWarn(shardId.get());
+        if (!appendOnlyFile.config().isAppendOnly()) {
+            new OutdatedMark(appendOnlyFile.config(), disk).writeOrWarn(shardId.get());
             if (disk.exists(snapshot.path())) {
                 loader.loadRdb(snapshot, keyspace);
-                positions.continueJournal();
+                rdbPositions.continueJournal();
             }
             return null;
         }
-        var upgrade = new AofUpgrade(file.config(), disk, snapshot.path());
+        var upgrade = new AofUpgrade(appendOnlyFile.config(), disk, snapshot.path());
         var base = upgrade.run();
         if (base != null) {
             LOG.log(Level.INFO, "There is no append-only file yet: {0} becomes its base", base);
@@ -119,54 +138,56 @@ public final class Recovery implements AutoCloseable {
             throw e;
         }
         if (loaded.isOutdated()
-                && !new OutdatedMark(file.config(), disk).readShardId().equals(shardId.get())) {
+                && !new OutdatedMark(appendOnlyFile.config(), disk)
+                        .readShardId()
+                        .equals(shardId.get())) {
             LOG.warning("The append-only file is from before this node has joined its present master");
             loaded = loaded.withoutHistory();
         }
         journal.resetTo(loaded.endPosition(), loaded.epochs());
         outdatedLogEnd = loaded.isOutdated() ? loaded.endPosition() : -1;
         if (loaded.commandCount() > 0) {
-            positions.noteLoaded(null); // the data is no longer that of the base
+            rdbPositions.setLoadedPosition(null); // the data is no longer that of the base
         }
-        file.continueWriting(file.config(), loaded);
+        appendOnlyFile.continueWriting(appendOnlyFile.config(), loaded);
         return loaded;
     }
 
     /// The position in the RDB file that was loaded, also as the base of a log; null unless this node has saved it.
-    public @Nullable SavedPosition savedPosition() {
-        return positions.own();
+    public @Nullable SavedPosition loadedRdbPosition() {
+        return rdbPositions.ownLoadedPosition();
     }
 
     /// The current journal position, to be saved in an RDB file. Called while a snapshot begins.
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
-    public Optional<SavedPosition> position() {
-        boolean isKnown = journal.isActive() || positions.isUnchangedBase();
-        return isKnown && !missing.any() ? Optional.of(positions.current()) : Optional.empty();
+    public Optional<SavedPosition> positionToSave() {
+        boolean isKnown = journal.isActive() || rdbPositions.isUnchangedBase();
+        return isKnown && !missingWrites.hasAny() ? Optional.of(rdbPositions.currentPosition()) : Optional.empty();
     }
 
     /// Why the present files must not be replaced by a rewrite; null if they may be. Safe for any thread.
     @Nullable
-    String rewriteObjection() {
-        if (missing.any()) {
+    String rewriteRefusalReason() {
+        if (missingWrites.hasAny()) {
             return "a write of the master could not be applied here, and only the present file has it";
         }
         boolean waitsWithOutdatedLog =
-                journal.end() == outdatedLogEnd && state.masterAddress().isEmpty();
-        return waitsWithOutdatedLog || positions.isUnchangedBase()
+                journal.end() == outdatedLogEnd && servingState.masterAddress().isEmpty();
+        return waitsWithOutdatedLog || rdbPositions.isUnchangedBase()
                 ? "this node waits for an election, and only the present files show the age of its data"
                 : null;
     }
 
     /// Returns the writer of the append-only file, for a rewrite.
     ///
-    /// @throws IOException if there is a [#rewriteObjection()]
+    /// @throws IOException if there is a [#rewriteRefusalReason()]
     AofWriter writerForRewrite() throws IOException {
-        return file.writerForRewrite(this::rewriteObjection);
+        return appendOnlyFile.writerForRewrite(this::rewriteRefusalReason);
     }
 
-    public AppendOnlyFile file() {
-        return file;
+    public AppendOnlyFile appendOnlyFile() {
+        return appendOnlyFile;
     }
 
     public DataLoader loader() {
@@ -178,7 +199,7 @@ public final class Recovery implements AutoCloseable {
     }
 
     public MissingWrites missingWrites() {
-        return missing;
+        return missingWrites;
     }
 
     /// Saves and loads the libraries of functions. They are at the beginning of every snapshot.
@@ -187,26 +208,27 @@ public final class Recovery implements AutoCloseable {
     }
 
     public Keyspace newKeyspace() {
-        return keyspaces.get();
+        return keyspaceFactory.get();
     }
 
     public RespSnapshotEncoder newRespEncoder() {
-        return new RespSnapshotEncoder(file.config().directory(), MemoryCeiling.PROCESS);
+        return new RespSnapshotEncoder(appendOnlyFile.config().directory(), MemoryCeiling.PROCESS);
     }
 
     /// A temporary file for the commands of a snapshot.
-    public ReceivedCommands receivedCommands() throws IOException {
-        return new ReceivedCommands(disk, TemporaryFile.in(file.config().directory(), "full-sync-", "aof"));
+    public ReceivedCommands newReceivedCommands() throws IOException {
+        return new ReceivedCommands(
+                disk, TemporaryFile.pathIn(appendOnlyFile.config().directory(), "full-sync-", "aof"));
     }
 
     /// The path for an RDB file from a master.
-    public Path receivedRdb() {
-        return TemporaryFile.in(file.config().directory(), "master-", "rdb");
+    public Path receivedRdbPath() {
+        return TemporaryFile.pathIn(appendOnlyFile.config().directory(), "master-", "rdb");
     }
 
     /// Writes what was appended, and calls fsync.
     @Override
     public void close() throws IOException {
-        file.close();
+        appendOnlyFile.close();
     }
 }

@@ -24,7 +24,7 @@ public final class Reload {
     private static final long PERMIT_WAIT_MS_MAX = 60_000;
     private static final int PIECE_BYTES = 1 << 20;
 
-    private final ServingState state;
+    private final ServingState servingState;
     private final Keyspace keyspace;
     private final Appliers appliers;
     private final Recovery recovery;
@@ -34,14 +34,14 @@ public final class Reload {
 
     /// @param directory the directory for the temporary file
     public Reload(
-            ServingState state,
+            ServingState servingState,
             Keyspace keyspace,
             Appliers appliers,
             Recovery recovery,
             Rewriter rewriter,
             SnapshotStarter snapshots,
             Supplier<Path> directory) {
-        this.state = state;
+        this.servingState = servingState;
         this.keyspace = keyspace;
         this.appliers = appliers;
         this.recovery = recovery;
@@ -52,27 +52,27 @@ public final class Reload {
 
     /// Reloads the data from a temporary file. The old data stays until the copy is complete, so a failure changes
     /// nothing.
-    public void throughFile() throws IOException {
-        runExclusively(this::reloadThroughFile);
+    public void reloadViaTemporaryFile() throws IOException {
+        runExclusively(this::dumpAndLoadTemporaryFile);
     }
 
     /// Reloads the data from the append-only file; if [that is not possible][DataReloader#reloadLocked()],
     /// from a temporary one.
-    public void throughAppendOnlyFile() throws IOException {
+    public void reloadViaAppendOnlyFile() throws IOException {
         runExclusively(() -> {
             if (!recovery.reloader().reloadLocked()) {
-                reloadThroughFile();
+                dumpAndLoadTemporaryFile();
             }
         });
     }
 
     private void runExclusively(SnapshotStarter.Work<IOException> work) throws IOException {
-        if (state.is(ServingState.LOADING)) {
+        if (servingState.is(ServingState.LOADING)) {
             throw new IOException("the data is still being loaded");
         }
         rewriter.cancel();
         try {
-            if (!snapshots.tryAcquire(PERMIT_WAIT_MS_MAX)) {
+            if (!snapshots.tryAcquirePermit(PERMIT_WAIT_MS_MAX)) {
                 throw new IOException("another snapshot is being made");
             }
         } catch (InterruptedException e) {
@@ -82,18 +82,18 @@ public final class Reload {
         snapshots.beginApplying();
         keyspace.locks().lockAll();
         try {
-            snapshots.exclusively(work); // a promotion appends to the journal without any slot lock
+            snapshots.runExclusively(work); // a promotion appends to the journal without any slot lock
         } finally {
             keyspace.locks().unlockAll();
             snapshots.endApplying();
-            snapshots.release();
+            snapshots.releasePermit();
         }
     }
 
-    private void reloadThroughFile() throws IOException {
-        var file = TemporaryFile.in(directory.get(), "reload-", "aof");
+    private void dumpAndLoadTemporaryFile() throws IOException {
+        var file = TemporaryFile.pathIn(directory.get(), "reload-", "aof");
         try {
-            read(file, write(file));
+            loadAndSwap(file, write(file));
         } finally {
             Files.deleteIfExists(file);
         }
@@ -102,28 +102,28 @@ public final class Reload {
     /// Writes all data as commands. Returns the length of each piece, which has complete commands only.
     private List<Integer> write(Path file) throws IOException {
         var pieces = new ArrayList<Integer>();
-        var text = recovery.newRespEncoder();
+        var encoder = recovery.newRespEncoder();
         try (var out = PrivateFiles.open(
                 file, StandardOpenOption.CREATE, StandardOpenOption.TRUNCATE_EXISTING, StandardOpenOption.WRITE)) {
-            keyspace.exportAllLocked(text.ofWalk(), () -> {
-                if (text.size() >= PIECE_BYTES) {
-                    drain(text, out, pieces);
+            keyspace.exportAllLocked(encoder.forScanThread(), () -> {
+                if (encoder.pendingBytes() >= PIECE_BYTES) {
+                    writePendingPieces(encoder, out, pieces);
                 }
             });
-            drain(text, out, pieces);
+            writePendingPieces(encoder, out, pieces);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
-            text.close();
+            encoder.close();
         }
         return pieces;
     }
 
-    private static void drain(RespSnapshotEncoder text, FileChannel out, List<Integer> pieces) {
-        for (var piece = text.take(); piece != null; piece = text.take()) {
+    private static void writePendingPieces(RespSnapshotEncoder encoder, FileChannel out, List<Integer> pieceLengths) {
+        for (var piece = encoder.takePiece(); piece != null; piece = encoder.takePiece()) {
             try {
                 var bytes = piece.nioBuffer();
-                pieces.add(bytes.remaining());
+                pieceLengths.add(bytes.remaining());
                 while (bytes.hasRemaining()) {
                     out.write(bytes);
                 }
@@ -135,11 +135,11 @@ public final class Reload {
         }
     }
 
-    private void read(Path file, List<Integer> pieces) throws IOException {
+    private void loadAndSwap(Path file, List<Integer> pieceLengths) throws IOException {
         var loaded = recovery.newKeyspace();
         try {
             loaded.loadLimit().runLoadWhileServing(() -> {
-                apply(file, pieces, loaded);
+                applyPieces(file, pieceLengths, loaded);
                 return loaded;
             });
             keyspace.replaceContentFromLocked(loaded);
@@ -149,11 +149,11 @@ public final class Reload {
     }
 
     /// Maps the pieces, so that the kernel can drop the pages of a large command if memory is short.
-    private void apply(Path file, List<Integer> pieces, Keyspace loaded) throws IOException {
+    private void applyPieces(Path file, List<Integer> pieceLengths, Keyspace loaded) throws IOException {
         try (var in = FileChannel.open(file);
                 var applier = appliers.forJournal(loaded)) {
             long position = 0;
-            for (int length : pieces) {
+            for (int length : pieceLengths) {
                 try (var arena = Arena.ofConfined()) {
                     var piece = in.map(FileChannel.MapMode.READ_ONLY, position, length, arena);
                     applier.applySnapshotCommands(piece.address(), length);

@@ -21,109 +21,110 @@ import org.jspecify.annotations.Nullable;
 public final class RespSnapshotEncoder implements SnapshotEncoder {
     private static final int PIECE_BYTES = 256 << 10;
     private static final int NO_DATABASE = -1;
-    private static final byte[] SELECT = word("SELECT");
-    private static final byte[] FUNCTION = word("FUNCTION");
-    private static final byte[] LOAD = word("LOAD");
+    private static final byte[] SELECT = ascii("SELECT");
+    private static final byte[] FUNCTION = ascii("FUNCTION");
+    private static final byte[] LOAD = ascii("LOAD");
 
     /// Used by the thread that runs the snapshot.
-    private final Part walked;
+    private final Part snapshotThreadPart;
 
     /// Used by all other threads.
-    private final OverwrittenRecords<Part> overwritten;
+    private final OverwrittenRecords<Part> overwrittenRecords;
 
     /// @param directory for pieces that do not fit under the ceiling
     public RespSnapshotEncoder(Path directory, MemoryCeiling ceiling) {
-        walked = new Part(new PieceQueue(directory, "values-", ceiling));
-        overwritten =
+        snapshotThreadPart = new Part(new PieceQueue(directory, "values-", ceiling));
+        overwrittenRecords =
                 new OverwrittenRecords<>(purpose -> new Part(new PieceQueue(directory, purpose, ceiling)), Part::size);
     }
 
-    private static byte[] word(String text) {
+    private static byte[] ascii(String text) {
         return text.getBytes(StandardCharsets.US_ASCII);
     }
 
     /// Commands that are being collected.
     private static final class Part implements SnapshotSink {
-        private final RespWriter text = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-        private final KeyCommandWriter keys = new KeyCommandWriter(text, this::betweenCommands);
+        private final RespWriter currentPiece = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
+        private final KeyCommandWriter keyCommandWriter =
+                new KeyCommandWriter(currentPiece, this::splitValueIfPieceFull);
         private final PieceQueue pieces;
-        private int database = NO_DATABASE;
-        private long records;
+        private int selectedDatabase = NO_DATABASE;
+        private long recordCount;
 
         Part(PieceQueue pieces) {
             this.pieces = pieces;
-            text.setGrowthCheck(bytes -> pieces.reserve(bytes - text.size()));
+            currentPiece.setGrowthCheck(bytes -> pieces.reserveMemoryFor(bytes - currentPiece.size()));
         }
 
         @Override
         public boolean isFull() {
-            return size() >= FULL_BYTES;
+            return size() >= BUFFER_FULL_BYTES;
         }
 
         @Override
-        public void string(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
-            select(keysDatabase);
+        public void onString(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
+            writeSelectIfNeeded(keysDatabase);
             if (value.length() > pieces.stringBytesMax()) {
-                keys.writeStringInParts(key, value, expiresAtMs, PIECE_BYTES);
+                keyCommandWriter.writeStringInParts(key, value, expiresAtMs, PIECE_BYTES);
             } else {
-                keys.string(keysDatabase, key, value, expiresAtMs, mark);
+                keyCommandWriter.onString(keysDatabase, key, value, expiresAtMs, mark);
             }
-            records++;
-            endRecord();
+            recordCount++;
+            endPieceIfFull();
         }
 
         @Override
-        public void elements(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            select(keysDatabase);
-            keys.elements(keysDatabase, key, value, expiresAtMs, mark);
-            records++;
-            endRecord();
+        public void onCollection(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+            writeSelectIfNeeded(keysDatabase);
+            keyCommandWriter.onCollection(keysDatabase, key, value, expiresAtMs, mark);
+            recordCount++;
+            endPieceIfFull();
         }
 
-        private void select(int keysDatabase) {
-            if (keysDatabase != database) {
-                text.array(2);
-                text.bulk(SELECT);
-                text.bulk(keysDatabase);
-                database = keysDatabase;
+        private void writeSelectIfNeeded(int keysDatabase) {
+            if (keysDatabase != selectedDatabase) {
+                currentPiece.array(2);
+                currentPiece.bulk(SELECT);
+                currentPiece.bulk(keysDatabase);
+                selectedDatabase = keysDatabase;
             }
         }
 
-        private void endRecord() {
-            if (text.size() >= PIECE_BYTES) {
+        private void endPieceIfFull() {
+            if (currentPiece.size() >= PIECE_BYTES) {
                 endPiece();
             }
         }
 
         /// Lets a piece end between two commands of the same value, because a value may need more than one piece.
-        private void betweenCommands() {
-            int current = database;
-            endRecord();
-            select(current);
+        private void splitValueIfPieceFull() {
+            int current = selectedDatabase;
+            endPieceIfFull();
+            writeSelectIfNeeded(current);
         }
 
         private void endPiece() {
-            var piece = text.takeBuffer();
+            var piece = currentPiece.takeBuffer();
             if (piece != null) {
                 pieces.add(piece);
             }
-            database = NO_DATABASE;
+            selectedDatabase = NO_DATABASE;
         }
 
         long size() {
-            return pieces.size() + text.size();
+            return pieces.totalBytes() + currentPiece.size();
         }
 
         @Nullable
-        ByteBuf take() {
+        ByteBuf takePiece() {
             if (pieces.isEmpty()) {
                 endPiece();
             }
             return pieces.isEmpty() ? null : pieces.remove();
         }
 
-        void clear() {
-            text.release();
+        void releaseBuffers() {
+            currentPiece.release();
             pieces.close();
         }
     }
@@ -131,65 +132,65 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
     /// Begins with the libraries of functions. Called at the moment of the snapshot.
     ///
     /// @param texts source texts of all libraries
-    public void libraries(List<byte[]> texts) {
+    public void writeLibraries(List<byte[]> texts) {
         for (var code : texts) {
-            walked.text.array(3);
-            walked.text.bulk(FUNCTION);
-            walked.text.bulk(LOAD);
-            walked.text.bulk(code);
-            walked.endRecord();
+            snapshotThreadPart.currentPiece.array(3);
+            snapshotThreadPart.currentPiece.bulk(FUNCTION);
+            snapshotThreadPart.currentPiece.bulk(LOAD);
+            snapshotThreadPart.currentPiece.bulk(code);
+            snapshotThreadPart.endPieceIfFull();
         }
     }
 
     @Override
-    public SnapshotSink ofWalk() {
-        return walked;
+    public SnapshotSink forScanThread() {
+        return snapshotThreadPart;
     }
 
     @Override
-    public SnapshotSink ofLargeValues() {
-        return overwritten.ofLargeValues();
+    public SnapshotSink forLargeValues() {
+        return overwrittenRecords.largeValueSink();
     }
 
     @Override
-    public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-        overwritten.ofSmallValues().string(database, key, value, expiresAtMs, mark);
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        overwrittenRecords.smallValueSink().onString(database, key, value, expiresAtMs, mark);
     }
 
     @Override
-    public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-        overwritten.ofSmallValues().elements(database, key, value, expiresAtMs, mark);
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        overwrittenRecords.smallValueSink().onCollection(database, key, value, expiresAtMs, mark);
     }
 
     @Override
-    public long size() {
-        return walked.size() + overwritten.size();
+    public long pendingBytes() {
+        return snapshotThreadPart.size() + overwrittenRecords.totalPendingBytes();
     }
 
     @Override
-    public @Nullable ByteBuf take() {
-        var piece = walked.take();
-        return piece != null ? piece : overwritten.take(_ -> true, Part::take);
+    public @Nullable ByteBuf takePiece() {
+        var piece = snapshotThreadPart.takePiece();
+        return piece != null ? piece : overwrittenRecords.takePiece(_ -> true, Part::takePiece);
     }
 
     @Override
-    public void onGrowth(LongConsumer listener) {
-        overwritten.onGrowth(listener);
+    public void setGrowthListener(LongConsumer listener) {
+        overwrittenRecords.setGrowthListener(listener);
     }
 
     @Override
     public boolean isOverrun() {
-        return overwritten.isOverrun();
+        return overwrittenRecords.isOverrun();
     }
 
     @Override
-    public long records() {
-        return walked.records + overwritten.sum(part -> part.records);
+    public long recordCount() {
+        return snapshotThreadPart.recordCount + overwrittenRecords.sumOverParts(part -> part.recordCount);
     }
 
     @Override
     public void close() {
-        overwritten.close(Part::clear);
-        walked.clear();
+        overwrittenRecords.close(Part::releaseBuffers);
+        snapshotThreadPart.releaseBuffers();
     }
 }

@@ -35,177 +35,178 @@ public final class Rewriter implements AutoCloseable {
 
     // After this many failures in a row, retries are delayed. Each attempt creates another incremental file, so many
     // failed attempts would fill the disk. Redis does the same (aof.c, aofRewriteLimited).
-    private static final int FAILURES_MAX = 3;
-    private static final long DELAY_NS = TimeUnit.MINUTES.toNanos(1);
-    private static final long DELAY_NS_MAX = TimeUnit.HOURS.toNanos(1);
+    private static final int FAILURES_BEFORE_BACKOFF = 3;
+    private static final long BACKOFF_NS_MIN = TimeUnit.MINUTES.toNanos(1);
+    private static final long BACKOFF_NS_MAX = TimeUnit.HOURS.toNanos(1);
 
-    /// So many rewrites in a row may fail or be cancelled before [#mustPause()].
-    private static final int UNFINISHED_MAX = 100;
+    /// So many rewrites in a row may fail or be cancelled before [#isRateLimited()].
+    private static final int UNFINISHED_REWRITES_MAX = 100;
 
     private final Supplier<SnapshotConfig> snapshotConfig;
-    private final Supplier<EvictionPolicy> policy;
+    private final Supplier<EvictionPolicy> evictionPolicy;
     private final String redisVersion;
     private final Recovery recovery;
     private final Keyspace keyspace;
     private final SnapshotStarter snapshots;
     private final Clock clock;
-    private final MonotonicClock time;
-    private final ExecutorService background = Executors.newThreadPerTaskExecutor(
+    private final MonotonicClock monotonicClock;
+    private final ExecutorService backgroundExecutor = Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().name("rewrite").daemon().factory());
 
-    private volatile boolean running;
-    private volatile boolean requested;
+    private volatile boolean isRunning;
+    private volatile boolean isRequested;
 
-    /// Whether [#requestNew()] was called after the last rewrite began.
-    private volatile boolean isNewWanted;
+    /// Whether [#requestFreshRewrite()] was called after the last rewrite began.
+    private volatile boolean isFreshRewriteWanted;
 
-    /// Whether the last rewrite is one that [#requestNew()] has asked for.
-    private volatile boolean isNewRunning;
+    /// Whether the last rewrite is one that [#requestFreshRewrite()] has asked for.
+    private volatile boolean isFreshRewriteRunning;
 
-    private volatile boolean cancelled;
+    private volatile boolean isCancelled;
     private volatile boolean isClosed;
     private volatile @Nullable Snapshot currentSnapshot;
-    private volatile boolean lastFailed;
+    private volatile boolean hasLastRewriteFailed;
 
     /// The writer at the last call of [#requestIfDue()].
-    private volatile WeakReference<@Nullable AofWriter> checkedWriter = new WeakReference<>(null);
+    private volatile WeakReference<@Nullable AofWriter> lastCheckedWriter = new WeakReference<>(null);
 
     /// Consecutive failures; cancelled rewrites do not count.
-    private final AtomicInteger failures = new AtomicInteger();
+    private final AtomicInteger consecutiveFailures = new AtomicInteger();
 
     /// Like `failures`, with the cancelled rewrites.
-    private final AtomicInteger unfinished = new AtomicInteger();
+    private final AtomicInteger consecutiveUnfinished = new AtomicInteger();
 
     private volatile long lastFailedNs;
     private volatile long beganNs;
-    private volatile long lastSeconds = -1;
+    private volatile long lastDurationSeconds = -1;
     private volatile long lastEndedMs;
-    private final LongAdder count = new LongAdder();
+    private final LongAdder completedCount = new LongAdder();
 
     /// @param redisVersion the server version that is written into files
     public Rewriter(
             Supplier<SnapshotConfig> snapshotConfig,
-            Supplier<EvictionPolicy> policy,
+            Supplier<EvictionPolicy> evictionPolicy,
             String redisVersion,
             Recovery recovery,
             Keyspace keyspace,
             SnapshotStarter snapshots,
             Clock clock,
-            MonotonicClock time) {
+            MonotonicClock monotonicClock) {
         this.snapshotConfig = snapshotConfig;
-        this.policy = policy;
+        this.evictionPolicy = evictionPolicy;
         this.redisVersion = redisVersion;
         this.recovery = recovery;
         this.keyspace = keyspace;
         this.snapshots = snapshots;
         this.clock = clock;
-        this.time = time;
+        this.monotonicClock = monotonicClock;
         this.lastEndedMs = clock.nowMs();
-        this.beganNs = time.nowNs();
+        this.beganNs = monotonicClock.nowNs();
     }
 
     /// Begins a rewrite if the file has grown enough, or if it is not valid without one. After three failures, the next
     /// attempt waits for a minute; after each further failure twice as long, up to an hour. Failures from before
     /// `appendonly` was switched on do not count.
     public void requestIfDue() {
-        var writer = recovery.file().writer();
+        var writer = recovery.appendOnlyFile().writer();
         if (writer == null || isRunning()) {
             return;
         }
-        if (checkedWriter.get() != writer) {
-            checkedWriter = new WeakReference<>(writer);
-            failures.set(0);
+        if (lastCheckedWriter.get() != writer) {
+            lastCheckedWriter = new WeakReference<>(writer);
+            consecutiveFailures.set(0);
         }
-        if (isBackingOff() || mustPause()) {
+        if (isBackingOff() || isRateLimited()) {
             return;
         }
         // A refused attempt would count as a failure, and so delay the first one that can succeed.
-        if ((isNewWanted || writer.isRewriteDue()) && recovery.rewriteObjection() == null) {
+        if ((isFreshRewriteWanted || writer.isRewriteDue()) && recovery.rewriteRefusalReason() == null) {
             LOG.log(
                     Level.INFO,
                     "Starting automatic rewriting of AOF: {0} bytes, {1} when it was last rewritten",
                     new Object[] {Long.toString(writer.totalBytes()), Long.toString(writer.baselineBytes())});
-            request();
+            requestRewrite();
         }
     }
 
     private boolean isBackingOff() {
-        int extraFailures = failures.get() - FAILURES_MAX;
+        int extraFailures = consecutiveFailures.get() - FAILURES_BEFORE_BACKOFF;
         return extraFailures >= 0
-                && time.nowNs() - lastFailedNs < Math.min(DELAY_NS_MAX, DELAY_NS << Math.min(extraFailures, Byte.SIZE));
+                && monotonicClock.nowNs() - lastFailedNs
+                        < Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(extraFailures, Byte.SIZE));
     }
 
     /// Whether no rewrite should begin now, not even for BGREWRITEAOF. Each unfinished one leaves a file, so a long
     /// series of them would use up the disk's inodes. The pause grows by a second with each of them.
-    public boolean mustPause() {
-        var writer = recovery.file().writer();
+    public boolean isRateLimited() {
+        var writer = recovery.appendOnlyFile().writer();
         int leftoverFiles = writer == null ? 0 : writer.incrementCount() - 1; // also those from before a restart
-        int extraFailures = Math.max(unfinished.get(), leftoverFiles) - UNFINISHED_MAX;
-        return extraFailures > 0 && time.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(extraFailures);
+        int extraFailures = Math.max(consecutiveUnfinished.get(), leftoverFiles) - UNFINISHED_REWRITES_MAX;
+        return extraFailures > 0 && monotonicClock.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(extraFailures);
     }
 
     /// Begins a rewrite.
     ///
     /// @return false if one is in progress or scheduled
-    public synchronized boolean request() {
-        if (running || requested) {
+    public synchronized boolean requestRewrite() {
+        if (isRunning || isRequested) {
             return false;
         }
-        requested = true;
+        isRequested = true;
         try {
-            background.execute(this::rewrite);
+            backgroundExecutor.execute(this::rewrite);
         } catch (RuntimeException | Error e) {
-            requested = false;
+            isRequested = false;
             throw e;
         }
         return true;
     }
 
-    /// Like [#request()], but a rewrite in progress does not count: [#requestIfDue()] begins another one after it,
-    /// and after each one that fails or is cancelled.
-    public void requestNew() {
-        isNewWanted = true;
-        if (!mustPause()) {
-            request();
+    /// Like [#requestRewrite()], but a rewrite in progress does not count: [#requestIfDue()] begins another one
+    /// after it, and after each one that fails or is cancelled.
+    public void requestFreshRewrite() {
+        isFreshRewriteWanted = true;
+        if (!isRateLimited()) {
+            requestRewrite();
         }
     }
 
     private void rewrite() {
         try {
-            if (!snapshots.tryAcquire(PERMIT_WAIT_MS_MAX)) {
-                requested = false;
+            if (!snapshots.tryAcquirePermit(PERMIT_WAIT_MS_MAX)) {
+                isRequested = false;
                 return;
             }
         } catch (InterruptedException e) {
-            requested = false;
+            isRequested = false;
             return;
         }
         begin();
-        complete(() -> {
+        runToCompletion(() -> {
             var writer = recovery.writerForRewrite();
             var begun = new Rewrite[1];
             boolean asRdb = snapshotConfig.get().usesRdbPreamble();
-            var content = asRdb ? newRdb() : recovery.newRespEncoder();
+            var content = asRdb ? newRdbEncoder() : recovery.newRespEncoder();
             var snapshot = snapshots.begin(content, () -> {
                 begun[0] = writer.begin(asRdb);
                 begin(content, begun[0]);
             });
-            finish(begun[0], content, snapshot);
+            writeAndCommitBase(begun[0], content, snapshot);
         });
     }
 
     /// Completes a rewrite that began when a full resynchronization replaced the data. Call this method after
-    /// [SnapshotStarter#tryAcquire(long)], before anything else is applied. It calls [SnapshotStarter#release()]
-    /// when the rewrite has ended.
-    public void completeAfterReplacement(Rewrite begun) {
+    /// [SnapshotStarter#tryAcquirePermit(long)], before anything else is applied. It calls
+    /// [SnapshotStarter#releasePermit()] when the rewrite has ended.
+    public void completeAfterReplacement(Rewrite rewrite) {
         begin();
         try {
-            var content = begun.isRdb() ? newRdb() : recovery.newRespEncoder();
-            var snapshot = snapshots.begin(content, () -> begin(content, begun));
-            background.execute(() -> complete(() -> finish(begun, content, snapshot)));
+            var content = rewrite.isRdb() ? newRdbEncoder() : recovery.newRespEncoder();
+            var snapshot = snapshots.begin(content, () -> begin(content, rewrite));
+            backgroundExecutor.execute(() -> runToCompletion(() -> writeAndCommitBase(rewrite, content, snapshot)));
         } catch (RuntimeException e) {
-            complete(() -> {
-                begun.abort();
+            runToCompletion(() -> {
+                rewrite.abort();
                 throw e;
             });
         }
@@ -216,19 +217,19 @@ public final class Rewriter implements AutoCloseable {
     }
 
     /// Runs the rest of a rewrite that has begun, and releases the permit.
-    private void complete(Work remainingWork) {
+    private void runToCompletion(Work remainingWork) {
         boolean failed = false;
         try {
             try {
                 remainingWork.run();
             } finally {
-                recovery.file().endTransitory();
+                recovery.appendOnlyFile().stopRewriteOnlyWriter();
             }
         } catch (IOException | RuntimeException | Error e) {
             failed = true;
             LOG.log(Level.WARNING, "The append-only file was not rewritten: {0}", ErrorText.of(e));
         } finally {
-            end(failed);
+            publishResult(failed);
         }
     }
 
@@ -238,94 +239,100 @@ public final class Rewriter implements AutoCloseable {
         return writer.begin(snapshotConfig.get().usesRdbPreamble());
     }
 
-    private RdbSnapshotEncoder newRdb() {
+    private RdbSnapshotEncoder newRdbEncoder() {
         var now = snapshotConfig.get();
         return new RdbSnapshotEncoder(
-                keyspace, policy.get(), now.compresses(), RdbVersion.AUTO, now.directory(), MemoryCeiling.PROCESS);
+                keyspace,
+                evictionPolicy.get(),
+                now.compresses(),
+                RdbVersion.AUTO,
+                now.directory(),
+                MemoryCeiling.PROCESS);
     }
 
-    private void begin(SnapshotEncoder content, Rewrite begun) {
-        switch (content) {
+    private void begin(SnapshotEncoder encoder, Rewrite rewrite) {
+        switch (encoder) {
             case RdbSnapshotEncoder rdb ->
                 rdb.begin(
                         redisVersion,
                         clock.nowMs(),
-                        begun,
+                        rewrite,
                         "",
                         recovery.libraries().texts());
-            case RespSnapshotEncoder text -> text.libraries(recovery.libraries().texts());
+            case RespSnapshotEncoder text ->
+                text.writeLibraries(recovery.libraries().texts());
         }
     }
 
     private void begin() {
-        isNewRunning = isNewWanted;
-        isNewWanted = false;
-        running = true;
-        requested = false;
-        cancelled = isClosed;
-        beganNs = time.nowNs();
+        isFreshRewriteRunning = isFreshRewriteWanted;
+        isFreshRewriteWanted = false;
+        isRunning = true;
+        isRequested = false;
+        isCancelled = isClosed;
+        beganNs = monotonicClock.nowNs();
     }
 
-    private void finish(Rewrite begun, SnapshotEncoder content, Snapshot snapshot) throws IOException {
+    private void writeAndCommitBase(Rewrite rewrite, SnapshotEncoder encoder, Snapshot snapshot) throws IOException {
         currentSnapshot = snapshot;
-        if (cancelled) {
+        if (isCancelled) {
             snapshot.cancel();
         }
-        var sum =
-                new RdbFileWriter.Checksum(begun.isRdb() && snapshotConfig.get().usesChecksums());
+        var sum = new RdbFileWriter.Checksum(
+                rewrite.isRdb() && snapshotConfig.get().usesChecksums());
         try {
             boolean isComplete =
-                    snapshots.write(snapshot, content, piece -> sum.write(piece, begun.baseChannel()), true);
+                    snapshots.write(snapshot, encoder, piece -> sum.write(piece, rewrite.baseChannel()), true);
             if (!isComplete) {
-                var reason = cancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
-                if (!recovery.file().isFileComplete()) {
-                    cancelled = true; // no write is on disk until a rewrite succeeds, so the next one must not wait
+                var reason = isCancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
+                if (!recovery.appendOnlyFile().isFileComplete()) {
+                    isCancelled = true; // no write is on disk until a rewrite succeeds, so the next one must not wait
                 }
                 throw new IllegalStateException(reason);
             }
-            if (begun.isRdb()) {
-                sum.writeChecksum(begun.baseChannel());
+            if (rewrite.isRdb()) {
+                sum.writeChecksum(rewrite.baseChannel());
             }
-            begun.commit();
+            rewrite.commit();
             LOG.info(String.format(
                     Locale.ROOT,
                     "Append-only file rewritten: %,d keys as of position %d, in %.3f seconds",
-                    content.records(),
-                    begun.journalPosition(),
-                    (time.nowNs() - beganNs) / 1e9));
+                    encoder.recordCount(),
+                    rewrite.journalPosition(),
+                    (monotonicClock.nowNs() - beganNs) / 1e9));
         } catch (IOException | RuntimeException | Error e) {
-            begun.abort();
+            rewrite.abort();
             throw e;
         } finally {
             currentSnapshot = null;
-            content.close();
+            encoder.close();
         }
     }
 
     /// Publishes the result and releases the permit in one step. So a client that sees the result can begin the
     /// next snapshot at once.
-    private synchronized void end(boolean failed) {
-        lastSeconds = (time.nowNs() - beganNs) / 1_000_000_000;
-        lastFailed = failed;
-        if (failed && isNewRunning) {
-            isNewWanted = true;
+    private synchronized void publishResult(boolean failed) {
+        lastDurationSeconds = (monotonicClock.nowNs() - beganNs) / 1_000_000_000;
+        hasLastRewriteFailed = failed;
+        if (failed && isFreshRewriteRunning) {
+            isFreshRewriteWanted = true;
         }
-        unfinished.set(failed ? unfinished.get() + 1 : 0);
+        consecutiveUnfinished.set(failed ? consecutiveUnfinished.get() + 1 : 0);
         if (!failed) {
-            failures.set(0);
+            consecutiveFailures.set(0);
             lastEndedMs = clock.nowMs();
-            count.increment();
-        } else if (!cancelled) {
-            failures.incrementAndGet();
-            lastFailedNs = time.nowNs();
+            completedCount.increment();
+        } else if (!isCancelled) {
+            consecutiveFailures.incrementAndGet();
+            lastFailedNs = monotonicClock.nowNs();
         }
-        running = false;
-        snapshots.release();
+        isRunning = false;
+        snapshots.releasePermit();
     }
 
     /// Cancels a rewrite in progress, so that other snapshots can begin soon.
     public void cancel() {
-        cancelled = true;
+        isCancelled = true;
         var current = currentSnapshot;
         if (current != null) {
             current.cancel();
@@ -334,30 +341,30 @@ public final class Rewriter implements AutoCloseable {
 
     /// Whether a rewrite is in progress or scheduled.
     public synchronized boolean isRunning() {
-        return requested || running; // in this order, because begin() changes them in the opposite one
+        return isRequested || isRunning; // in this order, because begin() changes them in the opposite one
     }
 
     public boolean isRequested() {
-        return requested;
+        return isRequested;
     }
 
-    public boolean lastFailed() {
-        return lastFailed;
+    public boolean hasLastRewriteFailed() {
+        return hasLastRewriteFailed;
     }
 
     /// The number of rewrites that failed in a row. Cancelled rewrites do not count.
     public int consecutiveFailures() {
-        return failures.get();
+        return consecutiveFailures.get();
     }
 
     /// Duration of the last rewrite; −1 before the first.
-    public long lastSeconds() {
-        return lastSeconds;
+    public long lastDurationSeconds() {
+        return lastDurationSeconds;
     }
 
     /// How long the current rewrite has taken so far; −1 if there is none.
-    public long currentSeconds() {
-        return running ? (time.nowNs() - beganNs) / 1_000_000_000 : -1;
+    public long currentDurationSeconds() {
+        return isRunning ? (monotonicClock.nowNs() - beganNs) / 1_000_000_000 : -1;
     }
 
     /// When the file was last rewritten, or the node started.
@@ -366,14 +373,14 @@ public final class Rewriter implements AutoCloseable {
     }
 
     /// Number of completed rewrites.
-    public long count() {
-        return count.sum();
+    public long completedCount() {
+        return completedCount.sum();
     }
 
     @Override
     public void close() {
         isClosed = true;
         cancel();
-        background.close();
+        backgroundExecutor.close();
     }
 }

@@ -49,15 +49,15 @@ import org.jspecify.annotations.Nullable;
 public final class Saver implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(Saver.class.getName());
     private static final long PERMIT_WAIT_MS_MAX = TimeUnit.HOURS.toMillis(1);
-    private static final long PERMIT_WAIT_MS = 100;
-    private static final DateTimeFormatter FILE_TIME =
+    private static final long PERMIT_POLL_MS = 100;
+    private static final DateTimeFormatter FILE_NAME_TIME_FORMAT =
             DateTimeFormatter.ofPattern("yyyyMMdd'T'HHmmss.SSS'Z'", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     /// After a failure, the next automatic attempt waits this long, as in Redis (CONFIG_BGSAVE_RETRY_DELAY).
-    private static final long RETRY_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final long RETRY_DELAY_NS = TimeUnit.SECONDS.toNanos(5);
 
     /// Options for a temporary file that is unlinked as soon as it is open.
-    private static final Set<OpenOption> UNNAMED = Set.of(
+    private static final Set<OpenOption> UNLINKED_FILE_OPTIONS = Set.of(
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.READ,
@@ -66,99 +66,99 @@ public final class Saver implements AutoCloseable {
 
     private static final SnapshotSink DISCARDING_SINK = new SnapshotSink() {
         @Override
-        public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {}
+        public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {}
 
         @Override
-        public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
+        public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
     };
 
     /// How often a snapshot is started again because the databases were emptied, or too much has changed.
     private static final int ATTEMPTS_MAX = 10;
 
     /// Room for a copy, for the data that a master sends, and for a new append-only file.
-    private static final int COPIES_IN_FREE_SPACE = 3;
+    private static final int FREE_SPACE_FACTOR_MIN = 3;
 
     private final Supplier<SnapshotConfig> config;
-    private final Supplier<EvictionPolicy> policy;
-    private final Supplier<Optional<SavedPosition>> position;
+    private final Supplier<EvictionPolicy> evictionPolicy;
+    private final Supplier<Optional<SavedPosition>> journalPosition;
     private final Supplier<List<byte[]>> libraries;
     private final String redisVersion;
     private final Disk disk;
     private final Keyspace keyspace;
     private final SnapshotStarter snapshots;
     private final Clock clock;
-    private final MonotonicClock time;
-    private final ServingState state;
-    private final BooleanSupplier isSuspended;
-    private final ExecutorService background = Executors.newThreadPerTaskExecutor(
+    private final MonotonicClock monotonicClock;
+    private final ServingState servingState;
+    private final BooleanSupplier isAutoSaveSuspended;
+    private final ExecutorService backgroundExecutor = Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().name("save").daemon().factory());
 
     /// Whether a thread waits to begin a scheduled save. It goes on waiting if the save is cancelled.
     private final AtomicBoolean isAwaitingPermit = new AtomicBoolean();
 
-    private volatile boolean running;
-    private volatile boolean scheduled;
-    private volatile boolean cancelled;
+    private volatile boolean isRunning;
+    private volatile boolean isScheduled;
+    private volatile boolean isCancelRequested;
     private volatile @Nullable Snapshot currentSnapshot;
-    private volatile @Nullable RdbSnapshotEncoder content;
-    private volatile boolean lastFailed;
+    private volatile @Nullable RdbSnapshotEncoder currentEncoder;
+    private volatile boolean hasLastSaveFailed;
     private volatile long beganNs;
-    private volatile long lastSeconds = -1;
+    private volatile long lastDurationSeconds = -1;
     private volatile long lastSavedMs;
     private volatile long lastSavedNs;
-    private volatile long changesSaved;
-    private volatile long flushesSaved;
-    private final LongAdder count = new LongAdder();
+    private volatile long changeCountAtLastSave;
+    private volatile long flushCountAtLastSave;
+    private final LongAdder completedCount = new LongAdder();
 
-    /// @param position the journal position at the moment of the snapshot; see [Recovery#position()]
+    /// @param journalPosition the journal position at the moment of the snapshot; see [Recovery#positionToSave()]
     /// @param libraries source texts of the libraries of functions at that moment
     /// @param redisVersion the server version that is written into files
-    /// @param isSuspended while true, only an explicit command replaces the file
+    /// @param isAutoSaveSuspended while true, only an explicit command replaces the file
     public Saver(
             Supplier<SnapshotConfig> config,
-            Supplier<EvictionPolicy> policy,
-            Supplier<Optional<SavedPosition>> position,
+            Supplier<EvictionPolicy> evictionPolicy,
+            Supplier<Optional<SavedPosition>> journalPosition,
             Supplier<List<byte[]>> libraries,
             String redisVersion,
             Disk disk,
             Keyspace keyspace,
             SnapshotStarter snapshots,
             Clock clock,
-            MonotonicClock time,
-            ServingState state,
-            BooleanSupplier isSuspended) {
+            MonotonicClock monotonicClock,
+            ServingState servingState,
+            BooleanSupplier isAutoSaveSuspended) {
         this.config = config;
-        this.policy = policy;
-        this.position = position;
+        this.evictionPolicy = evictionPolicy;
+        this.journalPosition = journalPosition;
         this.libraries = libraries;
         this.redisVersion = redisVersion;
         this.disk = disk;
         this.keyspace = keyspace;
         this.snapshots = snapshots;
         this.clock = clock;
-        this.time = time;
-        this.state = state;
-        this.isSuspended = isSuspended;
+        this.monotonicClock = monotonicClock;
+        this.servingState = servingState;
+        this.isAutoSaveSuspended = isAutoSaveSuspended;
         this.lastSavedMs = clock.nowMs();
-        this.lastSavedNs = time.nowNs();
+        this.lastSavedNs = monotonicClock.nowNs();
     }
 
     /// Called after loading, because loaded data does not count as changed.
-    public void loaded() {
-        changesSaved = keyspace.changes();
+    public void onDataLoaded() {
+        changeCountAtLastSave = keyspace.changes();
     }
 
     /// Begins a snapshot if one is due by `save`. Called periodically.
     public void beginIfDue() {
-        if (running || scheduled || !savesAutomatically()) {
+        if (isRunning || isScheduled || !savesAutomatically()) {
             return;
         }
         long changes = changes();
-        long nowNs = time.nowNs();
-        if (lastFailed && nowNs - beganNs <= RETRY_NS) {
+        long nowNs = monotonicClock.nowNs();
+        if (hasLastSaveFailed && nowNs - beganNs <= RETRY_DELAY_NS) {
             return;
         }
-        if (keyspace.flushAllCount() != flushesSaved) {
+        if (keyspace.flushAllCount() != flushCountAtLastSave) {
             begin(() -> {}); // as in Redis: after a crash, the old data would be back
             return;
         }
@@ -182,60 +182,60 @@ public final class Saver implements AutoCloseable {
     /// @return false if a snapshot is being made
     public boolean begin(Runnable onSnapshotStart) {
         try {
-            if (!snapshots.tryAcquire(0)) {
+            if (!snapshots.tryAcquirePermit(0)) {
                 return false;
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }
-        running = true;
-        background.execute(() -> saveWithPermit(onSnapshotStart));
+        isRunning = true;
+        backgroundExecutor.execute(() -> saveWithPermit(onSnapshotStart));
         return true;
     }
 
     /// Saves in the background once no other snapshot is being made.
     public void schedule() {
-        scheduled = true;
+        isScheduled = true;
         if (isAwaitingPermit.getAndSet(true)) {
             return;
         }
-        background.execute(() -> {
+        backgroundExecutor.execute(() -> {
             boolean hasPermit = acquirePermit();
             isAwaitingPermit.set(false);
             if (!hasPermit) {
-                scheduled = false;
-            } else if (scheduled) {
+                isScheduled = false;
+            } else if (isScheduled) {
                 saveWithPermit(() -> {});
             } else {
-                snapshots.release(); // saving was cancelled meanwhile
+                snapshots.releasePermit(); // saving was cancelled meanwhile
             }
         });
     }
 
     private void saveWithPermit(Runnable onSnapshotStart) {
-        long began = time.nowNs();
+        long began = monotonicClock.nowNs();
         Saved saved = null;
         try {
-            running = true;
-            scheduled = false;
+            isRunning = true;
+            isScheduled = false;
             LOG.log(Level.INFO, "Background saving started");
             saved = write(onSnapshotStart, true);
             LOG.log(
                     saved != null ? Level.INFO : Level.WARNING,
                     saved != null ? "Background saving terminated with success" : "Background saving error");
         } finally {
-            endInBackground(saved, began);
+            endBackgroundSave(saved, began);
         }
     }
 
     /// Publishes the result and releases the permit in one step. So a client that sees the result can save again
     /// at once.
-    private synchronized void endInBackground(@Nullable Saved saved, long began) {
-        lastSeconds = (time.nowNs() - began) / 1_000_000_000;
-        ended(saved, !cancelled);
-        running = false;
-        snapshots.release();
+    private synchronized void endBackgroundSave(@Nullable Saved saved, long began) {
+        lastDurationSeconds = (monotonicClock.nowNs() - began) / 1_000_000_000;
+        recordResult(saved, !isCancelRequested);
+        isRunning = false;
+        snapshots.releasePermit();
     }
 
     /// Saves, and returns when that is done; waits until no other snapshot is being made.
@@ -248,15 +248,15 @@ public final class Saver implements AutoCloseable {
         try {
             return writeAndWait();
         } finally {
-            snapshots.release();
+            snapshots.releasePermit();
         }
     }
 
     /// Saves before the process ends. Cancels every other snapshot, which would only delay the shutdown.
     ///
     /// @return false if it failed; the log says why
-    public boolean saveLast() {
-        cancel();
+    public boolean saveBeforeShutdown() {
+        cancelCurrentSnapshot();
         try {
             snapshots.acquireForFinalSave();
         } catch (InterruptedException e) {
@@ -272,7 +272,7 @@ public final class Saver implements AutoCloseable {
 
     private boolean acquirePermit() {
         try {
-            return snapshots.tryAcquire(PERMIT_WAIT_MS_MAX);
+            return snapshots.tryAcquirePermit(PERMIT_WAIT_MS_MAX);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
@@ -281,7 +281,7 @@ public final class Saver implements AutoCloseable {
 
     private boolean writeAndWait() {
         var saved = write(() -> {}, false);
-        ended(saved, false);
+        recordResult(saved, false);
         return saved != null;
     }
 
@@ -290,8 +290,8 @@ public final class Saver implements AutoCloseable {
 
     /// Returns null if no file was saved; the log says why.
     private @Nullable Saved write(Runnable onSnapshotStart, boolean isThrottled) {
-        cancelled = false;
-        beganNs = time.nowNs();
+        isCancelRequested = false;
+        beganNs = monotonicClock.nowNs();
         var wasCalled = new boolean[1];
         Runnable callOnce = () -> {
             if (!wasCalled[0]) {
@@ -300,10 +300,10 @@ public final class Saver implements AutoCloseable {
             }
         };
         try {
-            for (int attempt = 0; attempt < ATTEMPTS_MAX && !cancelled; attempt++) {
+            for (int attempt = 0; attempt < ATTEMPTS_MAX && !isCancelRequested; attempt++) {
                 Saved saved;
                 try {
-                    saved = attempt(callOnce, isThrottled);
+                    saved = attemptSave(callOnce, isThrottled);
                 } catch (SnapshotOverrunException overrun) { // one large DEL can cause it, with a healthy disk
                     if (attempt == ATTEMPTS_MAX - 1) {
                         throw overrun;
@@ -316,12 +316,12 @@ public final class Saver implements AutoCloseable {
                 }
                 LOG.log(
                         Level.INFO,
-                        cancelled
+                        isCancelRequested
                                 ? "Background saving was cancelled"
                                 : "Background saving starts again: the databases were emptied meanwhile");
             }
-            if (!cancelled) {
-                cancelled = true; // no failure: writes go on
+            if (!isCancelRequested) {
+                isCancelRequested = true; // no failure: writes go on
                 LOG.log(
                         Level.WARNING,
                         "No snapshot was saved: databases were emptied during each of {0} attempts. The previous"
@@ -339,24 +339,25 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Returns null if the snapshot was cancelled, or if the databases were emptied meanwhile.
-    private @Nullable Saved attempt(Runnable onSnapshotStart, boolean isThrottled) throws IOException {
-        var now = config.get();
-        var temporary = TemporaryFile.in(now.directory(), "", "rdb");
+    private @Nullable Saved attemptSave(Runnable onSnapshotStart, boolean isThrottled) throws IOException {
+        var settings = config.get();
+        var temporary = TemporaryFile.pathIn(settings.directory(), "", "rdb");
         var countersAtStart = new Saved[1];
-        var version = now.rdbVersion();
-        try (var rdb = newEncoder(now, version);
-                var file = new RdbFileWriter(disk, temporary, now.path(), now.usesChecksums())) {
+        var version = settings.rdbVersion();
+        try (var rdb = newEncoder(settings, version);
+                var file = new RdbFileWriter(disk, temporary, settings.path(), settings.usesChecksums())) {
             var snapshot = snapshots.begin(rdb, () -> {
-                var saved = position.get()
+                var saved = journalPosition
+                        .get()
                         .map(exact -> version.fieldExpiryFormat() == FieldTimes.NONE ? exact.asLossy() : exact)
                         .map(SavedPosition::text)
                         .orElse("");
                 rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
                 countersAtStart[0] = new Saved(keyspace.changes(), keyspace.flushAllCount());
             });
-            content = rdb;
+            currentEncoder = rdb;
             currentSnapshot = snapshot;
-            if (cancelled) {
+            if (isCancelRequested) {
                 snapshot.cancel();
             }
             onSnapshotStart.run();
@@ -364,10 +365,10 @@ public final class Saver implements AutoCloseable {
                 return null;
             }
             file.complete();
-            warnOfLostTimes(rdb);
+            warnOfLostFieldExpiry(rdb);
         } finally {
             currentSnapshot = null;
-            content = null;
+            currentEncoder = null;
         }
         LOG.log(Level.INFO, "DB saved on disk");
         return countersAtStart[0];
@@ -375,7 +376,12 @@ public final class Saver implements AutoCloseable {
 
     private RdbSnapshotEncoder newEncoder(SnapshotConfig settings, RdbVersion version) {
         return new RdbSnapshotEncoder(
-                keyspace, policy.get(), settings.compresses(), version, settings.directory(), MemoryCeiling.PROCESS);
+                keyspace,
+                evictionPolicy.get(),
+                settings.compresses(),
+                version,
+                settings.directory(),
+                MemoryCeiling.PROCESS);
     }
 
     /// Saves into a new RDB file in `dir`, which nothing replaces or loads. Waits until no other snapshot is being
@@ -386,7 +392,7 @@ public final class Saver implements AutoCloseable {
     /// @return the file; null if the snapshot was cancelled
     public @Nullable Path saveCopy(String prefix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        var time = FILE_TIME.format(Instant.ofEpochMilli(clock.nowMs()));
+        var time = FILE_NAME_TIME_FORMAT.format(Instant.ofEpochMilli(clock.nowMs()));
         return saveCopy(prefix, time + "-" + ProcessHandle.current().pid() + ".rdb", isCancelled);
     }
 
@@ -396,27 +402,30 @@ public final class Saver implements AutoCloseable {
     /// @throws IOException also if the copy could take the room that the next snapshots need
     public @Nullable Path replaceCopy(String prefix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        var now = config.get();
-        try (var space = disk.openReservedSpace(now.directory())) {
-            if (space.freeBytes() < COPIES_IN_FREE_SPACE * keyspace.usedMemory()) {
+        var settings = config.get();
+        try (var space = disk.openReservedSpace(settings.directory())) {
+            if (space.freeBytes() < FREE_SPACE_FACTOR_MIN * keyspace.usedMemory()) {
                 throw new IOException("the disk has too little room");
             }
         }
-        return saveCopy(prefix, now.fileName(), isCancelled);
+        return saveCopy(prefix, settings.fileName(), isCancelled);
     }
 
     private @Nullable Path saveCopy(String prefix, String suffix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        while (!snapshots.tryAcquire(PERMIT_WAIT_MS)) {
+        while (!snapshots.tryAcquirePermit(PERMIT_POLL_MS)) {
             if (isCancelled.getAsBoolean()) {
                 return null;
             }
         }
-        var now = config.get();
-        var path = now.directory().resolve(prefix + suffix);
-        try (var rdb = newEncoder(now, now.rdbVersion());
+        var settings = config.get();
+        var path = settings.directory().resolve(prefix + suffix);
+        try (var rdb = newEncoder(settings, settings.rdbVersion());
                 var file = new RdbFileWriter(
-                        disk, TemporaryFile.in(now.directory(), prefix, "rdb"), path, now.usesChecksums())) {
+                        disk,
+                        TemporaryFile.pathIn(settings.directory(), prefix, "rdb"),
+                        path,
+                        settings.usesChecksums())) {
             var snapshot =
                     snapshots.begin(rdb, () -> rdb.begin(redisVersion, clock.nowMs(), null, "", libraries.get()));
             SnapshotFileWriter.Pieces pieces = piece -> {
@@ -429,17 +438,17 @@ public final class Saver implements AutoCloseable {
                 return null;
             }
             file.complete();
-            warnOfLostTimes(rdb);
+            warnOfLostFieldExpiry(rdb);
             return path;
         } catch (UncheckedIOException e) {
             throw new IOException(e.getMessage(), e);
         } finally {
-            snapshots.release();
+            snapshots.releasePermit();
         }
     }
 
-    private static void warnOfLostTimes(RdbSnapshotEncoder rdb) {
-        long hashes = rdb.hashesWithoutTimes();
+    private static void warnOfLostFieldExpiry(RdbSnapshotEncoder rdb) {
+        long hashes = rdb.hashesWithLostFieldExpiry();
         if (hashes > 0) {
             LOG.log(
                     Level.WARNING,
@@ -449,10 +458,10 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Which parts of the data a replica asks for, and in which version of the format.
-    public record Contents(boolean keys, boolean libraries, RdbVersion version) {}
+    public record Contents(boolean includesKeys, boolean includesLibraries, RdbVersion version) {}
 
     /// The version of the format for other servers (`rdb-version`).
-    public RdbVersion version() {
+    public RdbVersion rdbVersion() {
         return config.get().rdbVersion();
     }
 
@@ -482,19 +491,21 @@ public final class Saver implements AutoCloseable {
     public @Nullable FileChannel write(
             Contents contents, Readiness readiness, Runnable onSnapshotStart, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        while (!snapshots.tryAcquire(PERMIT_WAIT_MS)) {
+        while (!snapshots.tryAcquirePermit(PERMIT_POLL_MS)) {
             if (isCancelled.getAsBoolean()) {
                 return null;
             }
         }
         try {
-            cancelled = false;
-            while (!readiness.await(PERMIT_WAIT_MS)) {
-                if (cancelled || snapshots.isFinalSave() || isCancelled.getAsBoolean()) {
+            isCancelRequested = false;
+            while (!readiness.await(PERMIT_POLL_MS)) {
+                if (isCancelRequested || snapshots.isFinalSave() || isCancelled.getAsBoolean()) {
                     return null;
                 }
             }
-            for (int attempt = 0; attempt < ATTEMPTS_MAX && !cancelled && !isCancelled.getAsBoolean(); attempt++) {
+            for (int attempt = 0;
+                    attempt < ATTEMPTS_MAX && !isCancelRequested && !isCancelled.getAsBoolean();
+                    attempt++) {
                 var file = writeUnnamedFile(contents, onSnapshotStart, isCancelled);
                 if (file != null) {
                     return file;
@@ -502,21 +513,27 @@ public final class Saver implements AutoCloseable {
             }
             return null;
         } finally {
-            snapshots.release();
+            snapshots.releasePermit();
         }
     }
 
     /// Returns null if the snapshot was cancelled, or the databases were emptied meanwhile.
     private @Nullable FileChannel writeUnnamedFile(
             Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled) throws IOException {
-        var now = config.get();
-        var path = TemporaryFile.in(now.directory(), "replica-", "rdb");
-        var file = FileChannel.open(path, UNNAMED, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER_ONLY));
+        var settings = config.get();
+        var path = TemporaryFile.pathIn(settings.directory(), "replica-", "rdb");
+        var file = FileChannel.open(
+                path, UNLINKED_FILE_OPTIONS, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER_ONLY));
         boolean isComplete = false;
-        try (var rdb = newEncoder(now, contents.version())) {
-            var sum = new RdbFileWriter.Checksum(now.usesChecksums());
-            var snapshot = snapshots.begin(contents.keys() ? rdb : DISCARDING_SINK, () -> {
-                rdb.begin(redisVersion, clock.nowMs(), null, "", contents.libraries() ? libraries.get() : List.of());
+        try (var rdb = newEncoder(settings, contents.version())) {
+            var sum = new RdbFileWriter.Checksum(settings.usesChecksums());
+            var snapshot = snapshots.begin(contents.includesKeys() ? rdb : DISCARDING_SINK, () -> {
+                rdb.begin(
+                        redisVersion,
+                        clock.nowMs(),
+                        null,
+                        "",
+                        contents.includesLibraries() ? libraries.get() : List.of());
                 onSnapshotStart.run();
             });
             currentSnapshot = snapshot;
@@ -529,7 +546,7 @@ public final class Saver implements AutoCloseable {
             isComplete = snapshots.write(snapshot, rdb, pieces, true);
             if (isComplete) {
                 sum.writeChecksum(file);
-                warnOfLostTimes(rdb);
+                warnOfLostFieldExpiry(rdb);
             }
         } finally {
             currentSnapshot = null;
@@ -545,55 +562,55 @@ public final class Saver implements AutoCloseable {
     ///
     /// @param saved null if no file was saved
     /// @param isFailure whether that counts as a failure; if not, the result of the snapshot before stays
-    private synchronized void ended(@Nullable Saved saved, boolean isFailure) {
+    private synchronized void recordResult(@Nullable Saved saved, boolean isFailure) {
         if (saved != null) {
-            changesSaved = saved.changes();
-            flushesSaved = saved.flushes();
+            changeCountAtLastSave = saved.changes();
+            flushCountAtLastSave = saved.flushes();
             lastSavedMs = clock.nowMs();
-            lastSavedNs = time.nowNs();
-            count.increment();
+            lastSavedNs = monotonicClock.nowNs();
+            completedCount.increment();
         }
-        boolean failed = saved == null && (lastFailed || isFailure);
+        boolean failed = saved == null && (hasLastSaveFailed || isFailure);
         updateWriteRestriction(failed);
-        lastFailed = failed;
+        hasLastSaveFailed = failed;
     }
 
     /// Refuses writes or accepts them again, depending on the result of the last snapshot and on the configuration.
     public synchronized void updateWriteRestriction() {
-        updateWriteRestriction(lastFailed);
+        updateWriteRestriction(hasLastSaveFailed);
     }
 
     private void updateWriteRestriction(boolean failed) {
-        var now = config.get();
-        if (failed && now.stopsWritesOnError() && !now.savePoints().isEmpty()) {
-            state.restrict(ServingState.SAVE_FAILED);
+        var settings = config.get();
+        if (failed && settings.stopsWritesOnError() && !settings.savePoints().isEmpty()) {
+            servingState.restrict(ServingState.SAVE_FAILED);
         } else {
-            state.liftRestrictions(ServingState.SAVE_FAILED);
+            servingState.liftRestrictions(ServingState.SAVE_FAILED);
         }
     }
 
     /// Whether `save` is configured, so that snapshots are made automatically, and when the process ends.
     public boolean savesAutomatically() {
-        return !config.get().savePoints().isEmpty() && !isSuspended.getAsBoolean();
+        return !config.get().savePoints().isEmpty() && !isAutoSaveSuspended.getAsBoolean();
     }
 
     /// Whether a save is in progress in the background.
     public synchronized boolean isRunning() {
-        return running;
+        return isRunning;
     }
 
-    public boolean lastFailed() {
-        return lastFailed;
+    public boolean hasLastSaveFailed() {
+        return hasLastSaveFailed;
     }
 
     /// Duration of the last save in the background; −1 before the first.
-    public long lastSeconds() {
-        return lastSeconds;
+    public long lastDurationSeconds() {
+        return lastDurationSeconds;
     }
 
     /// How long the current save in the background has taken so far; −1 if there is none.
-    public long currentSeconds() {
-        return running ? (time.nowNs() - beganNs) / 1_000_000_000 : -1;
+    public long currentDurationSeconds() {
+        return isRunning ? (monotonicClock.nowNs() - beganNs) / 1_000_000_000 : -1;
     }
 
     /// When the data was last saved, or the node started.
@@ -602,39 +619,39 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Number of completed saves.
-    public long count() {
-        return count.sum();
+    public long completedCount() {
+        return completedCount.sum();
     }
 
     /// Changes since the last save.
     public long changes() {
-        return keyspace.changes() - changesSaved;
+        return keyspace.changes() - changeCountAtLastSave;
     }
 
     /// How many keys the current snapshot has written, and how many it has in all; both 0 if there is none.
     public Progress progress() {
-        var current = content;
-        return current == null ? new Progress(0, 0) : new Progress(current.records(), current.totalRecords());
+        var current = currentEncoder;
+        return current == null ? new Progress(0, 0) : new Progress(current.recordCount(), current.totalKeyCount());
     }
 
-    public record Progress(long keys, long totalKeys) {}
+    public record Progress(long savedKeys, long totalKeys) {}
 
     /// Cancels a save in the background that is in progress or scheduled. As in Redis, that does not count as a
     /// failure.
     ///
     /// @return false if there was nothing to cancel
-    public boolean cancelSaving() {
-        boolean any = running || scheduled;
-        scheduled = false;
-        if (running) {
-            cancel();
+    public boolean cancelBackgroundSave() {
+        boolean any = isRunning || isScheduled;
+        isScheduled = false;
+        if (isRunning) {
+            cancelCurrentSnapshot();
         }
         return any;
     }
 
     /// Cancels the snapshot in progress, so that others can begin soon.
-    public void cancel() {
-        cancelled = true;
+    public void cancelCurrentSnapshot() {
+        isCancelRequested = true;
         var current = currentSnapshot;
         if (current != null) {
             current.cancel();
@@ -643,7 +660,7 @@ public final class Saver implements AutoCloseable {
 
     @Override
     public void close() {
-        cancel();
-        background.close();
+        cancelCurrentSnapshot();
+        backgroundExecutor.close();
     }
 }

@@ -11,12 +11,12 @@ import java.util.logging.Logger;
 /// Safe for any thread.
 public final class ShutdownRewrite {
     private static final Logger LOG = Logger.getLogger(ShutdownRewrite.class.getName());
-    private static final long LOOK_MS = 10;
+    private static final long POLL_INTERVAL_MS = 10;
 
     private final Recovery recovery;
     private final Rewriter rewriter;
-    private boolean waiting;
-    private boolean aborted;
+    private boolean isWaiting;
+    private boolean isAborted;
     private boolean isSkipped;
 
     public ShutdownRewrite(Recovery recovery, Rewriter rewriter) {
@@ -28,8 +28,8 @@ public final class ShutdownRewrite {
     ///
     /// @param isForced whether to return at once instead, and accept the loss of data
     /// @return false if the process must keep running, because both rewrites failed or the wait was aborted
-    public synchronized boolean await(boolean isForced) throws InterruptedException {
-        if (recovery.file().isFileComplete()) {
+    public synchronized boolean awaitCompleteFile(boolean isForced) throws InterruptedException {
+        if (recovery.appendOnlyFile().isFileComplete()) {
             return true;
         }
         if (isForced) {
@@ -40,54 +40,54 @@ public final class ShutdownRewrite {
                 Level.INFO,
                 "Writing initial AOF before shutting down: without it, a restart would load older data."
                         + " SHUTDOWN ABORT cancels the shutdown");
-        aborted = false;
+        isAborted = false;
         isSkipped = false;
-        waiting = true;
+        isWaiting = true;
         try {
             return awaitRewrite();
         } finally {
-            waiting = false;
+            isWaiting = false;
         }
     }
 
     private synchronized boolean awaitRewrite() throws InterruptedException {
-        boolean isRepeated = false;
-        while (!aborted) {
+        boolean hasRetried = false;
+        while (!isAborted) {
             if (isSkipped) {
                 LOG.log(Level.WARNING, "Writing initial AOF. Exit anyway.");
                 return true;
             }
             // Read this before checking the file, because the file becomes complete shortly before the rewrite ends.
             boolean isOver = !rewriter.isRunning();
-            if (recovery.file().isFileComplete()
-                    || (isOver && recovery.missingWrites().any())) { // no rewrite can begin then
+            if (recovery.appendOnlyFile().isFileComplete()
+                    || (isOver && recovery.missingWrites().hasAny())) { // no rewrite can begin then
                 return true;
             }
-            if (isOver && isRepeated) {
+            if (isOver && hasRetried) {
                 LOG.log(Level.WARNING, "Writing initial AOF failed, can't exit.");
                 return false;
             }
             if (isOver) {
-                isRepeated = true;
-                rewriter.request();
+                hasRetried = true;
+                rewriter.requestRewrite();
             }
-            wait(LOOK_MS);
+            wait(POLL_INTERVAL_MS);
         }
         LOG.log(Level.WARNING, "Shutdown manually aborted.");
         return false;
     }
 
-    /// Makes an [#await(boolean)] in progress return as if it had been forced.
-    public synchronized void skip() {
+    /// Makes an [#awaitCompleteFile(boolean)] in progress return as if it had been forced.
+    public synchronized void skipWait() {
         isSkipped = true;
     }
 
-    /// Ends [#await(boolean)] early.
+    /// Ends [#awaitCompleteFile(boolean)] early.
     ///
     /// @return whether it was in progress
-    public synchronized boolean abort() {
-        aborted |= waiting;
+    public synchronized boolean abortWait() {
+        isAborted |= isWaiting;
         notifyAll();
-        return waiting;
+        return isWaiting;
     }
 }

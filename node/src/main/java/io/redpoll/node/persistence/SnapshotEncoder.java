@@ -16,28 +16,28 @@ sealed interface SnapshotEncoder extends SnapshotSink, AutoCloseable permits Rdb
     long OVERRUN_BYTES = 512L << 20;
 
     /// When this many bytes are buffered, the snapshot releases its slot lock, so that the bytes can be written.
-    int FULL_BYTES = 1 << 20;
+    int BUFFER_FULL_BYTES = 1 << 20;
 
     /// Number of bytes that can be taken. For the thread that takes them.
-    long size();
+    long pendingBytes();
 
     /// Takes some of the bytes, which the caller must release; null if there are none.
     @Nullable
-    ByteBuf take();
+    ByteBuf takePiece();
 
     /// Adds everything that follows the last record. Called by the snapshot's thread after it has taken all bytes so
     /// far.
-    default void end() {}
+    default void writeTrailer() {}
 
     /// Whether records are missing, because they were changed faster than bytes were taken.
     boolean isOverrun();
 
     /// Sets a listener for the number of waiting bytes. It is called after each considerable change, and must not
     /// block.
-    void onGrowth(LongConsumer listener);
+    void setGrowthListener(LongConsumer listener);
 
     /// Number of records so far.
-    long records();
+    long recordCount();
 
     /// Drops the bytes that were not taken, and all further ones.
     @Override

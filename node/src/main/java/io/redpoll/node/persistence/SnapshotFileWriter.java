@@ -17,7 +17,7 @@ final class SnapshotFileWriter {
     /// The pause after each piece, so that clients get the processor at once if there are few cores. It is about as
     /// long as writing a piece takes. With it, the 99.9th percentile of write latency during a snapshot is 1.4
     /// times the usual value instead of 2 times.
-    private static final long PAUSE_NS = 200_000;
+    private static final long THROTTLE_PAUSE_NS = 200_000;
 
     @FunctionalInterface
     interface Pieces {
@@ -26,8 +26,8 @@ final class SnapshotFileWriter {
     }
 
     private final Snapshot snapshot;
-    private final SnapshotEncoder content;
-    private final Pieces file;
+    private final SnapshotEncoder encoder;
+    private final Pieces pieceWriter;
     private final boolean isThrottled;
     private final LongConsumer onPendingBytes;
 
@@ -36,13 +36,17 @@ final class SnapshotFileWriter {
     /// @param onPendingBytes receives the number of bytes buffered in memory, so that writes can pause if the disk
     ///     is too slow
     SnapshotFileWriter(
-            Snapshot snapshot, SnapshotEncoder content, Pieces file, boolean isThrottled, LongConsumer onPendingBytes) {
+            Snapshot snapshot,
+            SnapshotEncoder encoder,
+            Pieces pieceWriter,
+            boolean isThrottled,
+            LongConsumer onPendingBytes) {
         this.snapshot = snapshot;
-        this.content = content;
-        this.file = file;
+        this.encoder = encoder;
+        this.pieceWriter = pieceWriter;
         this.isThrottled = isThrottled;
         this.onPendingBytes = onPendingBytes;
-        content.onGrowth(onPendingBytes);
+        encoder.setGrowthListener(onPendingBytes);
     }
 
     /// Returns when the file is complete.
@@ -57,35 +61,35 @@ final class SnapshotFileWriter {
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
-            content.onGrowth(bytes -> {});
+            encoder.setGrowthListener(bytes -> {});
             onPendingBytes.accept(0);
         }
-        if (content.isOverrun()) {
+        if (encoder.isOverrun()) {
             throw new SnapshotOverrunException();
         }
         if (isComplete) {
             writeAllPieces();
-            content.end();
+            encoder.writeTrailer();
             writeAllPieces();
         }
         return isComplete;
     }
 
     private void writeFullPieces() {
-        if (content.isOverrun()) {
+        if (encoder.isOverrun()) {
             snapshot.cancel();
             return;
         }
-        if (content.size() <= PIECE_BYTES) {
+        if (encoder.pendingBytes() <= PIECE_BYTES) {
             return;
         }
         try {
             do {
                 writePiece();
-            } while (content.size() > PIECE_BYTES && !content.isOverrun());
-            onPendingBytes.accept(content.size());
+            } while (encoder.pendingBytes() > PIECE_BYTES && !encoder.isOverrun());
+            onPendingBytes.accept(encoder.pendingBytes());
             if (isThrottled) {
-                LockSupport.parkNanos(PAUSE_NS);
+                LockSupport.parkNanos(THROTTLE_PAUSE_NS);
             }
         } catch (IOException e) {
             throw new UncheckedIOException(e);
@@ -94,7 +98,7 @@ final class SnapshotFileWriter {
 
     private void writeAllPieces() throws IOException {
         try {
-            while (content.size() > 0) {
+            while (encoder.pendingBytes() > 0) {
                 writePiece();
             }
         } catch (UncheckedIOException e) {
@@ -103,10 +107,10 @@ final class SnapshotFileWriter {
     }
 
     private void writePiece() throws IOException {
-        var piece = content.take();
+        var piece = encoder.takePiece();
         if (piece != null) {
             try {
-                file.write(piece);
+                pieceWriter.write(piece);
             } finally {
                 piece.release();
             }

@@ -19,18 +19,18 @@ public final class SnapshotStarter {
     private static final long CANCEL_PERIOD_MS = 10;
 
     private final Keyspace keyspace;
-    private final FileProgress disk;
+    private final FileProgress fileProgress;
     private final Semaphore permit = new Semaphore(1, true);
-    private final ReentrantLock applying = new ReentrantLock();
-    private volatile @Nullable Snapshot current;
+    private final ReentrantLock applyLock = new ReentrantLock();
+    private volatile @Nullable Snapshot currentSnapshot;
 
     /// Whether the final save before shutdown is waiting or running. No other snapshot may delay it.
     private volatile boolean isFinalSave;
 
-    /// @param disk receives the number of snapshot bytes that are waiting to be written
-    public SnapshotStarter(Keyspace keyspace, FileProgress disk) {
+    /// @param fileProgress receives the number of snapshot bytes that are waiting to be written
+    public SnapshotStarter(Keyspace keyspace, FileProgress fileProgress) {
         this.keyspace = keyspace;
-        this.disk = disk;
+        this.fileProgress = fileProgress;
     }
 
     /// Writes a snapshot to the disk, and returns when the file is complete. Writes pause while the disk is too slow.
@@ -38,16 +38,19 @@ public final class SnapshotStarter {
     /// @param isThrottled see [SnapshotFileWriter]
     /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
-    boolean write(Snapshot snapshot, SnapshotEncoder content, SnapshotFileWriter.Pieces file, boolean isThrottled)
+    boolean write(
+            Snapshot snapshot, SnapshotEncoder encoder, SnapshotFileWriter.Pieces pieceWriter, boolean isThrottled)
             throws IOException {
-        return new SnapshotFileWriter(snapshot, content, file, isThrottled, disk::setPendingSnapshotBytes).run();
+        return new SnapshotFileWriter(
+                        snapshot, encoder, pieceWriter, isThrottled, fileProgress::setPendingSnapshotBytes)
+                .run();
     }
 
     /// Acquires the permit for a snapshot: waits until no other is in progress, and then keeps others from
     /// beginning.
     ///
     /// @return false after a timeout
-    public boolean tryAcquire(long milliseconds) throws InterruptedException {
+    public boolean tryAcquirePermit(long milliseconds) throws InterruptedException {
         if (!permit.tryAcquire(milliseconds, TimeUnit.MILLISECONDS)) {
             return false;
         }
@@ -59,7 +62,7 @@ public final class SnapshotStarter {
     }
 
     /// Whether a thread waits for the snapshot in progress to end.
-    public boolean isAwaited() {
+    public boolean hasWaiters() {
         return permit.hasQueuedThreads() || isFinalSave;
     }
 
@@ -73,7 +76,7 @@ public final class SnapshotStarter {
     public void acquireForFinalSave() throws InterruptedException {
         isFinalSave = true;
         while (!permit.tryAcquire(CANCEL_PERIOD_MS, TimeUnit.MILLISECONDS)) {
-            var inProgress = current;
+            var inProgress = currentSnapshot;
             if (inProgress != null) {
                 inProgress.cancel();
             }
@@ -87,25 +90,25 @@ public final class SnapshotStarter {
     }
 
     /// Releases the permit when the snapshot is complete, so that another one can begin.
-    public void release() {
+    public void releasePermit() {
         permit.release();
     }
 
-    /// Begins a snapshot, after [#tryAcquire(long)].
+    /// Begins a snapshot, after [#tryAcquirePermit(long)].
     public Snapshot begin(SnapshotSink sink, Runnable onSnapshotStart) {
-        applying.lock();
+        applyLock.lock();
         try {
-            var begun = keyspace.beginSnapshot(sink, () -> exclusively(onSnapshotStart::run));
-            current = begun;
+            var begun = keyspace.beginSnapshot(sink, () -> runExclusively(onSnapshotStart::run));
+            currentSnapshot = begun;
             return begun;
         } finally {
-            applying.unlock();
+            applyLock.unlock();
         }
     }
 
     /// Runs a change of the journal that holds no slot lock, either before or after a snapshot notes its position.
     /// Unlike [#beginApplying()], this does not wait while a snapshot waits for a slow command.
-    public synchronized <E extends Exception> void exclusively(Work<E> change) throws E {
+    public synchronized <E extends Exception> void runExclusively(Work<E> change) throws E {
         change.run();
     }
 
@@ -118,10 +121,10 @@ public final class SnapshotStarter {
     }
 
     public void beginApplying() {
-        applying.lock();
+        applyLock.lock();
     }
 
     public void endApplying() {
-        applying.unlock();
+        applyLock.unlock();
     }
 }

@@ -12,20 +12,20 @@ import java.util.regex.Pattern;
 final class TemporaryFile {
     private static final Logger LOG = Logger.getLogger(TemporaryFile.class.getName());
     private static final long PID = ProcessHandle.current().pid();
-    private static final Pattern NAME = Pattern.compile("temp-(?:[a-z-]+-)?(\\d{1,18})\\.(?:rdb|aof)");
+    private static final Pattern NAME_PATTERN = Pattern.compile("temp-(?:[a-z-]+-)?(\\d{1,18})\\.(?:rdb|aof)");
 
     private TemporaryFile() {}
 
     /// @param purpose lower-case words with a hyphen after each; may be empty
     /// @param extension `rdb` or `aof`
-    static Path in(Path directory, String purpose, String extension) {
+    static Path pathIn(Path directory, String purpose, String extension) {
         return directory.resolve("temp-" + purpose + PID + "." + extension);
     }
 
     /// Deletes the temporary files that killed processes left behind. Called before this process creates any.
     static void deleteAbandoned(Disk disk, Path directory) throws IOException {
         for (var name : disk.list(directory)) {
-            var matcher = NAME.matcher(name);
+            var matcher = NAME_PATTERN.matcher(name);
             if (matcher.matches() && isAbandoned(Long.parseLong(matcher.group(1)))) {
                 disk.delete(directory.resolve(name));
                 LOG.log(Level.INFO, "Deleted {0}, which a killed process had left behind", name);

@@ -59,9 +59,9 @@ public final class RdbModuleValue {
         reader.seek(startPosition);
         for (long kind = reader.readCount(); kind != RdbModules.END; kind = reader.readCount()) {
             switch ((int) kind) {
-                case RdbModules.UNSIGNED -> out.unsigned(reader.readLength());
-                case RdbModules.DOUBLE -> out.real(Double.longBitsToDouble(reader.readLongLE()));
-                default -> out.string(reader.readString(stringBuffer));
+                case RdbModules.UNSIGNED -> out.writeUnsigned(reader.readLength());
+                case RdbModules.DOUBLE -> out.writeDouble(Double.longBitsToDouble(reader.readLongLE()));
+                default -> out.writeString(reader.readString(stringBuffer));
             }
         }
     }

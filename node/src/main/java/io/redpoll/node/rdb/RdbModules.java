@@ -57,19 +57,19 @@ final class RdbModules {
         out.writeLength(typeId(type));
         type.save(root, new ModuleOutput() {
             @Override
-            public void unsigned(long value) {
+            public void writeUnsigned(long value) {
                 out.writeLength(UNSIGNED);
                 out.writeLength(value);
             }
 
             @Override
-            public void real(double value) {
+            public void writeDouble(double value) {
                 out.writeLength(DOUBLE);
                 out.writeLittleEndian(Double.doubleToRawLongBits(value), Double.BYTES);
             }
 
             @Override
-            public void string(Slice value) {
+            public void writeString(Slice value) {
                 out.writeLength(STRING);
                 out.writeString(value);
             }

@@ -62,18 +62,18 @@ final class ValueDigest implements RdbSink {
         digest = mix(9, RdbModules.typeId(value.type()));
         value.writeTo(new ModuleOutput() {
             @Override
-            public void unsigned(long number) {
+            public void writeUnsigned(long number) {
                 digest = mix(digest, number);
             }
 
             @Override
-            public void real(double number) {
-                unsigned(Double.doubleToLongBits(number));
+            public void writeDouble(double number) {
+                writeUnsigned(Double.doubleToLongBits(number));
             }
 
             @Override
-            public void string(Slice text) {
-                unsigned(text.hash());
+            public void writeString(Slice text) {
+                writeUnsigned(text.hash());
             }
         });
     }

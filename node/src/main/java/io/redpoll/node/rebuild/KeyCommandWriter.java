@@ -35,7 +35,7 @@ public final class KeyCommandWriter implements SnapshotSink {
     }
 
     @Override
-    public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
         boolean expires = expiresAtMs != Strings.NO_EXPIRY;
         out.array(expires ? 5 : 3);
         out.bulk(SET);
@@ -51,7 +51,7 @@ public final class KeyCommandWriter implements SnapshotSink {
     /// first, so that the value is never copied.
     public void writeStringInParts(Slice key, Slice value, long expiresAtMs, int partBytes) {
         if (expiresAtMs != Strings.NO_EXPIRY) {
-            string(0, key, new Slice().point(value.address(), 0), expiresAtMs, 0);
+            onString(0, key, new Slice().point(value.address(), 0), expiresAtMs, 0);
         }
         for (int end = value.length(); end > 0; end -= partBytes) {
             int start = Math.max(0, end - partBytes);
@@ -65,7 +65,7 @@ public final class KeyCommandWriter implements SnapshotSink {
     }
 
     @Override
-    public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+    public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
         ElementCommandWriter.write(key, value, out, betweenCommands);
         writeExpiry(key, expiresAtMs, out);
     }

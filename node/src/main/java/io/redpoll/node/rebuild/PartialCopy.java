@@ -99,7 +99,7 @@ public final class PartialCopy {
     private final class PartWriter implements SnapshotSink {
 
         @Override
-        public void string(int database, Slice name, Slice value, long expiresAtMs, int mark) {
+        public void onString(int database, Slice name, Slice value, long expiresAtMs, int mark) {
             if (recordOrMatchType(Type.STRING) && nextPartPosition < value.length()) {
                 int length = (int) Math.min(partBytes, value.length() - nextPartPosition);
                 out.array(4);
@@ -113,7 +113,7 @@ public final class PartialCopy {
         }
 
         @Override
-        public void elements(int database, Slice name, ElementIterator value, long expiresAtMs, int mark) {
+        public void onCollection(int database, Slice name, ElementIterator value, long expiresAtMs, int mark) {
             if (!recordOrMatchType(value.type()) || value.moduleType() != null) {
                 return;
             }

@@ -83,7 +83,7 @@ final class MasterLinks implements AutoCloseable {
     /// Creates a link, but does not start it. There must be no current link.
     MasterLink open(Master master) {
         MasterLink opened;
-        data.recovery().missingWrites().beforeFollowing();
+        data.recovery().missingWrites().beforeReplicating();
         if (master.mayReplaceData()) {
             wasCaughtUp = false; // the data here may have nothing to do with this master
         }

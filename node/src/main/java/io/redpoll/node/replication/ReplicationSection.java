@@ -140,8 +140,8 @@ final class ReplicationSection implements InfoSection {
         to.line("epoch", journal.epochs().epoch());
         to.line("durable_offset", journal.file().durable());
         to.line("cut_off", data.state().is(ServingState.LEASE_EXPIRED));
-        to.line("undone_bytes", data.recovery().reloader().undoneBytes());
-        to.line("undone_file", data.recovery().reloader().undoneFile());
+        to.line("undone_bytes", data.recovery().reloader().rolledBackBytes());
+        to.line("undone_file", data.recovery().reloader().rolledBackWritesFile());
         writeStrict(to);
     }
 

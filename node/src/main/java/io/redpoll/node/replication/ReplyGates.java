@@ -39,7 +39,7 @@ final class ReplyGates implements AcknowledgementListener {
         this.connectedReplicas = connectedReplicas;
         var journal = data.journal();
         strictAgreement = new StrictAgreement(connectedReplicas.quorum(), journal, isMonitored, data.monotonicClock());
-        var journalGate = new JournalGate(journal, data.recovery().file()::isTransitory);
+        var journalGate = new JournalGate(journal, data.recovery().appendOnlyFile()::isForRewriteOnly);
         strictGate = new StrictGate(
                 journal, connectedReplicas.quorum(), journalGate, strictAgreement, data.state(), data.monotonicClock());
         writeLease = new WriteLease(

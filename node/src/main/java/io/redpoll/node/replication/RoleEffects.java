@@ -153,7 +153,7 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public void beforeEpoch(long epoch) throws IOException {
         data.recovery().missingWrites().beforeBecomingMaster();
-        if (data.recovery().missingWrites().any()) {
+        if (data.recovery().missingWrites().hasAny()) {
             psyncReplicas.endStream(MISSING_WRITE_REASON);
             replicas.endAll(MISSING_WRITE_REASON);
         }
@@ -162,7 +162,7 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public void runBetweenSnapshots(Runnable change) {
-        data.snapshots().exclusively(change::run);
+        data.snapshots().runExclusively(change::run);
     }
 
     @Override
@@ -170,13 +170,14 @@ final class RoleEffects implements ShardRole.Effects {
         replicas.beginEpoch();
         servingChecks.restartGracePeriod();
         boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
-        if (wasAofEdited && isFirstEpoch && data.recovery().file().isAppendOnly()) {
-            data.rewriter().requestNew();
+        if (wasAofEdited && isFirstEpoch && data.recovery().appendOnlyFile().isAppendOnly()) {
+            data.rewriter().requestFreshRewrite();
         }
-        if (data.recovery().missingWrites().any()) {
-            data.recovery().missingWrites().accept(data.journal().end());
-            if (data.recovery().file().isAppendOnly()) {
-                data.rewriter().requestNew(); // a newer version could apply the write when it loads the present file
+        if (data.recovery().missingWrites().hasAny()) {
+            data.recovery().missingWrites().acceptLoss(data.journal().end());
+            if (data.recovery().appendOnlyFile().isAppendOnly()) {
+                data.rewriter()
+                        .requestFreshRewrite(); // a newer version could apply the write when it loads the present file
             }
         }
     }

@@ -43,7 +43,7 @@ record StartFiles(
     }
 
     private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
-        var saved = data.recovery().savedPosition();
+        var saved = data.recovery().loadedRdbPosition();
         return saved != null
                         && EpochTables.foreignShardOfLastEpoch(saved.epochs(), identity.shardId())
                                 .isEmpty()
@@ -68,7 +68,7 @@ record StartFiles(
         boolean isUnchanged = data.position().equals(journalEnd)
                 && data.journal().file().resetGeneration() == journalGeneration
                 && identity.shardId().equals(shardId)
-                && !data.recovery().missingWrites().any();
+                && !data.recovery().missingWrites().hasAny();
         return isUnchanged ? Optional.ofNullable(incompleteFilesEnd) : Optional.empty();
     }
 }

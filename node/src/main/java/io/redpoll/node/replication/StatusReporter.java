@@ -53,8 +53,8 @@ final class StatusReporter {
     StatusReply.Builder detailedStatus() {
         var status = basicStatus()
                 .setKeys(data.keyCount())
-                .setUndoneBytes(data.recovery().reloader().undoneBytes())
-                .setUndoneFile(data.recovery().reloader().undoneFile())
+                .setUndoneBytes(data.recovery().reloader().rolledBackBytes())
+                .setUndoneFile(data.recovery().reloader().rolledBackWritesFile())
                 .setCutOff(data.state().is(ServingState.LEASE_EXPIRED))
                 .setLinkError(currentRole.linkError());
         if (currentRole.awaitsElection()) {

@@ -28,19 +28,19 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     private static final int DESCRIPTORS_RESERVED = 208;
 
     /// The sockets with the last allowed descriptors can be displaced, so that idle ones cannot keep a peer out.
-    private static final int DISPLACEABLE_COUNT = 16;
+    private static final int EVICTABLE_SOCKET_COUNT = 16;
 
     /// Without epoll, the numbers are unknown. This many descriptors are then assumed besides the accepted sockets.
-    private static final int OTHER_DESCRIPTORS = 100;
+    private static final int ASSUMED_OTHER_DESCRIPTORS = 100;
 
     /// The heap of a socket that waits for its event loop.
-    static final int QUEUED_BYTES = 2 << 10;
+    static final int QUEUED_SOCKET_BYTES = 2 << 10;
 
     private final long descriptorLimit;
-    private final HeapAccount queued;
+    private final HeapAccount queuedSocketsHeap;
     private final Runnable onRefusal;
     private final AtomicInteger servedCount = new AtomicInteger();
-    private final Queue<Channel> displaceable = new ConcurrentLinkedQueue<>();
+    private final Queue<Channel> evictableSockets = new ConcurrentLinkedQueue<>();
 
     AcceptedSockets(Runnable onRefusal) {
         this(
@@ -60,9 +60,9 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         }
     }
 
-    AcceptedSockets(long descriptorsMax, HeapAccount queued, Runnable onRefusal) {
+    AcceptedSockets(long descriptorsMax, HeapAccount queuedSocketsHeap, Runnable onRefusal) {
         this.descriptorLimit = descriptorLimit(descriptorsMax);
-        this.queued = queued;
+        this.queuedSocketsHeap = queuedSocketsHeap;
         this.onRefusal = onRefusal;
     }
 
@@ -71,11 +71,12 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         var socket = (Channel) accepted;
         if (descriptorOf(socket) >= descriptorLimit) {
             refuse(socket);
-            displaceOldest();
-        } else if (queued.usedBytes() + QUEUED_BYTES > queued.bytesMax()) {
+            evictOldestSocket();
+        } else if (queuedSocketsHeap.usedBytes() + QUEUED_SOCKET_BYTES > queuedSocketsHeap.bytesMax()) {
             refuse(socket);
         } else {
-            queued.charge(QUEUED_BYTES); // even if clients have used up the share, because it may be a peer
+            queuedSocketsHeap.charge(
+                    QUEUED_SOCKET_BYTES); // even if clients have used up the share, because it may be a peer
             SocketEviction.watch(socket);
             context.fireChannelRead(socket);
         }
@@ -84,7 +85,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     private long descriptorOf(Channel socket) {
         return socket instanceof UnixChannel unix
                 ? unix.fd().intValue()
-                : queued.usedBytes() / QUEUED_BYTES + servedCount.get() + OTHER_DESCRIPTORS;
+                : queuedSocketsHeap.usedBytes() / QUEUED_SOCKET_BYTES + servedCount.get() + ASSUMED_OTHER_DESCRIPTORS;
     }
 
     /// The lowest number of the descriptors that clients must leave free.
@@ -102,8 +103,8 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         TcpSocketBudget.PROCESS.refuse(socket);
     }
 
-    private void displaceOldest() {
-        var oldest = displaceable.poll();
+    private void evictOldestSocket() {
+        var oldest = evictableSockets.poll();
         var first = oldest == null ? null : oldest.pipeline().firstContext();
         if (first != null) {
             first.close(); // bypasses the handlers, which might wait for the other side
@@ -111,15 +112,15 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     }
 
     /// Called by the event loop of an accepted socket when it begins to serve it.
-    void registered(Channel socket) {
-        queued.release(QUEUED_BYTES);
+    void onRegistered(Channel socket) {
+        queuedSocketsHeap.release(QUEUED_SOCKET_BYTES);
         servedCount.incrementAndGet();
-        if (descriptorOf(socket) >= descriptorLimit - DISPLACEABLE_COUNT) {
-            displaceable.add(socket);
+        if (descriptorOf(socket) >= descriptorLimit - EVICTABLE_SOCKET_COUNT) {
+            evictableSockets.add(socket);
         }
         socket.closeFuture().addListener(closed -> {
             servedCount.decrementAndGet();
-            displaceable.remove(socket);
+            evictableSockets.remove(socket);
         });
     }
 }

@@ -13,19 +13,19 @@ import java.util.function.LongSupplier;
 /// a light load, or if the clients need the loop's core. A task that another thread submits during a poll waits until
 /// the poll ends. Belongs to one event loop.
 final class BusyPolling implements SelectStrategy {
-    private static final int SKIPS_MAX = 256;
+    private static final int SKIPPED_POLLS_MAX = 256;
 
-    private final LongSupplier pollUs;
+    private final LongSupplier pollDurationUs;
     private final MonotonicClock clock;
 
     /// How many polls are skipped after the next one that finds nothing.
-    private int backoff = 1;
+    private int backoffPolls = 1;
 
-    private int skipsLeft;
+    private int pollsToSkip;
 
-    /// @param pollUs returns how long to poll; 0 for not at all
-    BusyPolling(LongSupplier pollUs, MonotonicClock clock) {
-        this.pollUs = pollUs;
+    /// @param pollDurationUs returns how long to poll; 0 for not at all
+    BusyPolling(LongSupplier pollDurationUs, MonotonicClock clock) {
+        this.pollDurationUs = pollDurationUs;
         this.clock = clock;
     }
 
@@ -35,11 +35,11 @@ final class BusyPolling implements SelectStrategy {
         if (hasTasks) {
             return readySockets.get();
         }
-        if (skipsLeft > 0) {
-            skipsLeft--;
+        if (pollsToSkip > 0) {
+            pollsToSkip--;
             return SELECT;
         }
-        long pollNs = TimeUnit.MICROSECONDS.toNanos(pollUs.getAsLong());
+        long pollNs = TimeUnit.MICROSECONDS.toNanos(pollDurationUs.getAsLong());
         if (pollNs == 0) {
             return SELECT;
         }
@@ -53,12 +53,12 @@ final class BusyPolling implements SelectStrategy {
         do {
             int ready = readySockets.get();
             if (ready > 0) {
-                backoff = Math.max(1, backoff / 2);
+                backoffPolls = Math.max(1, backoffPolls / 2);
                 return ready;
             }
         } while (clock.nowNs() - beganNs < pollNs);
-        skipsLeft = backoff;
-        backoff = Math.min(SKIPS_MAX, backoff * 2);
+        pollsToSkip = backoffPolls;
+        backoffPolls = Math.min(SKIPPED_POLLS_MAX, backoffPolls * 2);
         return SELECT;
     }
 }

@@ -12,15 +12,15 @@ final class ClientAddress {
     private ClientAddress() {}
 
     /// `host:port`. For a client of a Unix socket, the path of the socket, as in Redis.
-    static String remote(Channel channel) {
-        return text(isLocalSocket(channel) ? channel.localAddress() : channel.remoteAddress());
+    static String formatRemote(Channel channel) {
+        return format(isUnixSocket(channel) ? channel.localAddress() : channel.remoteAddress());
     }
 
-    static String local(Channel channel) {
-        return text(channel.localAddress());
+    static String formatLocal(Channel channel) {
+        return format(channel.localAddress());
     }
 
-    private static String text(@Nullable SocketAddress address) {
+    private static String format(@Nullable SocketAddress address) {
         if (address instanceof InetSocketAddress inet) {
             String host = inet.getAddress().getHostAddress();
             return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + inet.getPort();
@@ -28,7 +28,7 @@ final class ClientAddress {
         return address instanceof DomainSocketAddress unix ? unix.path() + ":0" : String.valueOf(address);
     }
 
-    static boolean isLocalSocket(Channel channel) {
+    static boolean isUnixSocket(Channel channel) {
         return channel instanceof DomainSocketChannel;
     }
 

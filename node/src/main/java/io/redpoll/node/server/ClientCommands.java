@@ -27,16 +27,16 @@ import java.util.function.BooleanSupplier;
 public final class ClientCommands implements Family {
     private final Sessions sessions;
     private final Users users;
-    private final int databases;
-    private final BooleanSupplier isImporting;
+    private final int databaseCount;
+    private final BooleanSupplier isInImportMode;
 
-    /// @param databases the number of databases
-    /// @param isImporting whether the server is in import mode
-    public ClientCommands(Sessions sessions, Users users, int databases, BooleanSupplier isImporting) {
+    /// @param databaseCount the number of databases
+    /// @param isInImportMode whether the server is in import mode
+    public ClientCommands(Sessions sessions, Users users, int databaseCount, BooleanSupplier isInImportMode) {
         this.sessions = sessions;
         this.users = users;
-        this.databases = databases;
-        this.isImporting = isImporting;
+        this.databaseCount = databaseCount;
+        this.isInImportMode = isInImportMode;
     }
 
     @Override
@@ -70,7 +70,7 @@ public final class ClientCommands implements Family {
         call.reply().verbatim("txt", ClientLine.of(call.session()) + "\n");
     }
 
-    final Command clientList = runs("client|list " + ClientFilter.SYNTAX_OF_ALL, ADMIN, NOSCRIPT, LOADING, STALE)
+    final Command clientList = runs("client|list " + ClientFilter.CRITERIA_SYNTAX, ADMIN, NOSCRIPT, LOADING, STALE)
             .does("Lists all connections, or those that match.")
             .since("2.4.0", "O(N) where N is the number of clients")
             .tips("nondeterministic_output")
@@ -78,7 +78,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with a line for each client, ordered by id.
     void clientList(Call call) {
-        var filter = ClientFilter.toList(call, users, databases);
+        var filter = ClientFilter.forClientList(call, users, databaseCount);
         var listed = sessions.all().stream().filter(filter::matches).sorted(Comparator.comparingLong(Session::id));
         TextReply.send(
                 call,
@@ -131,7 +131,7 @@ public final class ClientCommands implements Family {
     }
 
     final Command clientKill = runs(
-                    "client|kill [ip-port] " + ClientFilter.SYNTAX_OF_ALL, ADMIN, NOSCRIPT, LOADING, STALE)
+                    "client|kill [ip-port] " + ClientFilter.CRITERIA_SYNTAX, ADMIN, NOSCRIPT, LOADING, STALE)
             .does("Closes connections.")
             .since("2.4.0", "O(N) where N is the number of clients")
             .arity(-3)
@@ -150,7 +150,7 @@ public final class ClientCommands implements Family {
             call.reply().ok();
             return;
         }
-        var filter = ClientFilter.toKill(call, users, databases);
+        var filter = ClientFilter.forClientKill(call, users, databaseCount);
         int killed = 0;
         for (var session : sessions.all()) {
             if (filter.matches(session)) {
@@ -218,7 +218,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientNoEvict(Call call) {
-        call.session().options().setNoEvict(isOn(call));
+        call.session().options().setNoEvict(parseOnOff(call));
         call.reply().ok();
     }
 
@@ -229,7 +229,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientStrict(Call call) {
-        call.session().replyDependencies().strict(isOn(call));
+        call.session().replyDependencies().strict(parseOnOff(call));
         call.reply().ok();
     }
 
@@ -240,7 +240,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientNoTouch(Call call) {
-        call.session().options().setNoTouch(isOn(call));
+        call.session().options().setNoTouch(parseOnOff(call));
         call.reply().ok();
     }
 
@@ -267,15 +267,15 @@ public final class ClientCommands implements Family {
     /// Replies with OK. The commands of this connection treat no key as expired, because the server from which they
     /// come decides when keys are deleted.
     void clientImportSource(Call call) {
-        boolean isOn = isOn(call);
-        if (isOn && !isImporting.getAsBoolean()) {
+        boolean isOn = parseOnOff(call);
+        if (isOn && !isInImportMode.getAsBoolean()) {
             throw CommandException.error("Server is not in import mode");
         }
         call.session().options().setImportSource(isOn);
         call.reply().ok();
     }
 
-    private static boolean isOn(Call call) {
+    private static boolean parseOnOff(Call call) {
         if (!call.at(2).is("ON") && !call.at(2).is("OFF")) {
             throw SYNTAX;
         }

@@ -50,17 +50,17 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private static final int BATCH_REQUESTS_MAX = 64;
 
     /// How much of a request is parsed before its arguments are charged. A held-back one is complete.
-    private static final int PARSED_BYTES_MAX = 128 * 1024;
+    private static final int UNCHARGED_PARSE_BYTES_MAX = 128 * 1024;
 
     /// How long the requests of one client are run before the event loop serves its other clients.
-    private static final long TURN_NS = TimeUnit.MICROSECONDS.toNanos(250);
+    private static final long TIME_SLICE_NS = TimeUnit.MICROSECONDS.toNanos(250);
 
     /// How long a client that has closed its half of the connection may wait for a command, or leave replies unread.
     /// It has probably left then: only a reply can tell.
     private static final long HALF_CLOSED_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     /// How long a waiting client is not read. The end of its connection shows only after all of its requests.
-    private static final long UNREAD_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long READ_PAUSE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     /// How much is read then: twice what Linux buffers for a sender. These bytes are copied when they begin to run.
     private static final int READ_AHEAD_BYTES_MAX = 8 << 20;
@@ -70,7 +70,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private static final int POSTPONED_BYTES_MAX = 2 << 20;
 
     /// The approximate heap of one postponed read, which with TLS may be a record of one byte.
-    private static final int POSTPONED_READ_BYTES = 300;
+    private static final int POSTPONED_READ_HEAP_BYTES = 300;
 
     private static final int NAME_BYTES_LOGGED_MAX = 100;
 
@@ -95,15 +95,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private final Runner runner;
     private final RespReader reader;
     private final Session session;
-    private final ReplyGate gate;
-    private final ReplyQueue replies;
+    private final ReplyGate replyGate;
+    private final ReplyQueue replyQueue;
     private final ClientOutput output;
-    private final DeferredReplies deferred = DeferredReplies.ofCurrentLoop();
+    private final DeferredReplies deferredReplies = DeferredReplies.ofCurrentLoop();
     private final ClosedConnections closedConnections;
 
     private final boolean isPlaintext;
-    private final Runnable flush = this::flush;
-    private final Runnable resumeNow = this::resumeNow;
+    private final Runnable flushTask = this::flush;
+    private final Runnable resumeTask = this::resumeNow;
     private final RequestBuffer input = new RequestBuffer();
 
     /// The limit that [#reader] applies; 0 while the client is not authenticated.
@@ -118,22 +118,22 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Whether the turn that began at `turnBeganNs` continues with the next bytes. With TLS, one socket read can
     /// deliver thousands of records.
-    private boolean isTurnOpen;
+    private boolean isTimeSliceOpen;
 
-    private long turnBeganNs;
+    private long timeSliceBeganNs;
 
     /// Whether the client has closed its half of the connection. Its last requests still run.
     private volatile boolean isHalfClosed;
 
     /// When a request last arrived or ran, or a half-closed client last read. A request that is held back is tried
     /// repeatedly, which does not count.
-    private long progressNs;
+    private long lastProgressAtNs;
 
-    /// Whether its requests are collected while it waits: see [#UNREAD_NS_MAX].
-    private boolean readsAhead;
+    /// Whether its requests are collected while it waits: see [#READ_PAUSE_NS_MAX].
+    private boolean isReadingAhead;
 
     /// Since when requests have been waiting, also across several blocking commands; the maximum if none waits.
-    private volatile long pausedNs = Long.MAX_VALUE;
+    private volatile long pausedSinceNs = Long.MAX_VALUE;
 
     /// Whether all bytes of a half-closed connection have been read.
     private boolean isInputClosed;
@@ -142,21 +142,21 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private boolean closesAfterCommand;
 
     /// Whether its replies wait for the end of the event loop's turn.
-    private boolean isDeferred;
+    private boolean isFlushDeferred;
 
     /// Whether its last requests had a command that may hand off the event loop. The next ones then run in a task
     /// from the start, so that they are not parsed twice.
-    private boolean needsTask;
+    private boolean mustRunInTask;
 
     /// Whether its requests are running in a task, not in an I/O event: see [HandoffEventLoop].
     private boolean isInTask;
 
-    /// Whether a task for its requests has been submitted because of [#needsTask].
-    private boolean awaitsTask;
+    /// Whether a task for its requests has been submitted because of [#mustRunInTask].
+    private boolean isTaskSubmitted;
 
     /// The events and tasks that wait because its command has handed off the event loop, and still uses the
     /// session and the buffers; null at other times.
-    private @Nullable List<Runnable> postponed;
+    private @Nullable List<Runnable> postponedTasks;
 
     private int postponedBytes;
     private boolean isAdmitted;
@@ -170,10 +170,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private volatile boolean isCloseQueued;
 
     /// Whether the client came when there were too many, so that it stays only if it is another process of Redpoll.
-    private boolean isSurplus;
+    private boolean isOverClientLimit;
 
     /// Takes over the channel after the last reply: see [#handOver(Consumer)].
-    private @Nullable Consumer<Channel> successor;
+    private @Nullable Consumer<Channel> nextChannelOwner;
 
     /// Whether the successor has the channel, so that late tasks must neither write to it nor close it.
     private volatile boolean isHandedOver;
@@ -187,7 +187,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             MonotonicClock clock,
             ServerLimits limits,
             Sessions sessions,
-            ReplyGate gate,
+            ReplyGate replyGate,
             Runner runner,
             ClosedConnections closedConnections) {
         this.clock = clock;
@@ -195,21 +195,21 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         this.loop = channel.eventLoop();
         this.limits = limits;
         this.sessions = sessions;
-        this.gate = gate;
+        this.replyGate = replyGate;
         this.isPlaintext = channel.pipeline().get(SslHandler.class) == null;
-        this.replies = new ReplyQueue(channel, this::onRepliesSent);
+        this.replyQueue = new ReplyQueue(channel, this::onRepliesSent);
         this.runner = runner;
         this.closedConnections = closedConnections;
         this.session =
                 new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), clock.nowNs(), sessions.budget());
-        this.output = new ClientOutput(channel, session, clock, limits, sessions, gate, replies);
+        this.output = new ClientOutput(channel, session, clock, limits, sessions, replyGate, replyQueue);
         session.login(user, user != limits.defaultUser() || user.needsNoPassword());
         this.reader = new RespReader(RespLimits.UNAUTHENTICATED);
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);
-        updateLimits();
+        updateReaderLimits();
     }
 
-    private void updateLimits() {
+    private void updateReaderLimits() {
         long max = session.isAuthenticated() ? limits.argumentBytesMax() : 0;
         if (argumentBytesMax != max) {
             argumentBytesMax = max;
@@ -219,7 +219,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        if (limits.onlyLoopback() && !ClientAddress.isLoopback(channel)) {
+        if (limits.acceptsOnlyLoopback() && !ClientAddress.isLoopback(channel)) {
             reject(PROTECTED_MODE_ERROR);
         } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)
                 && sessions.budget().hasRoomForConnection()) {
@@ -227,7 +227,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             sessions.add(session);
             isAdmitted = true;
         } else {
-            isSurplus = true;
+            isOverClientLimit = true;
             sessions.surplusConnections().add(loop, () -> {
                 if (!session.isClosing() && !isReleased) {
                     reject(TOO_MANY_CLIENTS_ERROR);
@@ -260,22 +260,22 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// [#needsLimitCheck()].
     void checkLimits() {
         isLimitCheckQueued = false;
-        if (postponed != null) {
+        if (postponedTasks != null) {
             return;
         }
         if (isHalfClosed && output.hasUnreadBytesChanged()) {
-            progressNs = clock.nowNs();
-            session.info().markActive(progressNs);
+            lastProgressAtNs = clock.nowNs();
+            session.info().markActive(lastProgressAtNs);
         }
         if (isReadAheadDue()) {
-            readsAhead = true;
+            isReadingAhead = true;
             channel.config().setAutoRead(true);
         }
         if (isIdle()) {
             LOG.log(Level.FINE, "Closing idle client");
             close();
         } else {
-            output.checkLimit();
+            output.enforceOutputLimit();
         }
     }
 
@@ -283,15 +283,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         return !channel.config().isAutoRead()
                 && !isHalfClosed
                 && session.isWaiting()
-                && input.bytes() < READ_AHEAD_BYTES_MAX
-                && clock.nowNs() - UNREAD_NS_MAX > (isBlocked() ? pausedNs : progressNs);
+                && input.unprocessedBytes() < READ_AHEAD_BYTES_MAX
+                && clock.nowNs() - READ_PAUSE_NS_MAX > (isBlocked() ? pausedSinceNs : lastProgressAtNs);
     }
 
     private boolean isIdle() {
-        if (isHalfClosed && clock.nowNs() - progressNs > HALF_CLOSED_NS_MAX) {
+        if (isHalfClosed && clock.nowNs() - lastProgressAtNs > HALF_CLOSED_NS_MAX) {
             return true;
         }
-        long seconds = limits.idleSeconds();
+        long seconds = limits.idleTimeoutSeconds();
         return seconds > 0
                 && !session.subscriptions().isSubscriber()
                 && !session.isReplica()
@@ -303,14 +303,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     public void channelRead(ChannelHandlerContext context, Object message) {
         closedConnections.releaseAll();
         var received = (ByteBuf) message;
-        if (postponed != null) {
+        if (postponedTasks != null) {
             channel.config().setAutoRead(false);
-            postponedBytes += POSTPONED_READ_BYTES + received.readableBytes();
+            postponedBytes += POSTPONED_READ_HEAP_BYTES + received.readableBytes();
             if (postponedBytes > POSTPONED_BYTES_MAX) {
                 received.release();
                 channel.close();
             } else {
-                postponed.add(() -> channelRead(context, message));
+                postponedTasks.add(() -> channelRead(context, message));
             }
             return;
         }
@@ -318,7 +318,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         int readBytes = received.readableBytes();
         bytesReceived += readBytes;
         sessions.countBytesReceived(readBytes);
-        if (isSurplus
+        if (isOverClientLimit
                 && !session.isClosing()
                 && (bytesReceived > readBytes || !SurplusConnections.isPeerHandshake(received))) {
             reject(TOO_MANY_CLIENTS_ERROR); // no limit applies to it, so it gets only one try
@@ -328,33 +328,33 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         input.add(received);
-        if (input.bytes() + queuedBytes() > limits.queryBytesMax()) {
+        if (input.unprocessedBytes() + transactionBytes() > limits.queryBufferBytesMax()) {
             LOG.log(Level.WARNING, "Closing client that reached max query buffer length: {0}", this);
             sessions.countQueryLimitDisconnection();
             session.markClosing();
             close();
             return;
         }
-        if (readsAhead) {
+        if (isReadingAhead) {
             keepPendingInput();
-            channel.config().setAutoRead(input.bytes() < READ_AHEAD_BYTES_MAX);
+            channel.config().setAutoRead(input.unprocessedBytes() < READ_AHEAD_BYTES_MAX);
         } else {
-            runPending();
-            progressNs = session.info().lastActiveNs();
+            runPendingRequests();
+            lastProgressAtNs = session.info().lastActiveNs();
         }
-        isTurnOpen = !isPlaintext;
+        isTimeSliceOpen = !isPlaintext;
         if (input.get() != null || session.isInMulti() || session.isWaiting()) { // the last two keep a copy
             sessions.budget().onBuffersGrown(session, readBytes);
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
         if (isPlaintext && channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads) {
-            reads.adapt(readBytes, reader.incompleteArgumentBytes());
+            reads.chooseNextBuffer(readBytes, reader.incompleteArgumentBytes());
         }
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        isTurnOpen = false;
+        isTimeSliceOpen = false;
         if (channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads && reads.hasPeerClosed()) {
             isHalfClosed = true;
             closeIfPeerHasLeft();
@@ -363,88 +363,88 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// A blocked client is not read at first, so the end of its input would be reached late.
     private void closeIfPeerHasLeft() {
-        if (isHalfClosed && postponed == null && needsOpenInput()) {
+        if (isHalfClosed && postponedTasks == null && needsOpenInput()) {
             flushDeferred();
             channel.close();
         }
     }
 
     /// The size of a transaction's queued commands, which count like requests that have not run yet.
-    private long queuedBytes() {
+    private long transactionBytes() {
         var transaction = session.transaction();
         return transaction == null ? 0 : transaction.queueBytes();
     }
 
-    private long queueCapacity() {
+    private long transactionCapacity() {
         var transaction = session.transaction();
         return transaction == null ? 0 : transaction.queueCapacityBytes();
     }
 
     /// Runs the complete requests in `input` and keeps the rest.
-    private void runPending() {
+    private void runPendingRequests() {
         var buffer = input.get();
         if (buffer == null || isRunningRequests) {
             return;
         }
-        if (needsTask && !isInTask) {
+        if (mustRunInTask && !isInTask) {
             keepPendingInput();
             submitTask();
             return;
         }
-        needsTask = false;
+        mustRunInTask = false;
         isRunningRequests = true;
         if (session.reply().capacity() == 0) {
-            session.reply().begin(deferred.lendBuffer(channel.alloc()));
+            session.reply().begin(deferredReplies.lendBuffer(channel.alloc()));
         }
         session.deliverMessages();
-        updateLimits();
+        updateReaderLimits();
         var requests = REQUESTS.get();
-        long queueBefore = queueCapacity();
+        long queueBefore = transactionCapacity();
         try {
-            runAll(buffer, requests);
+            parseAndRunRequests(buffer, requests);
             chargeArguments();
         } finally {
             isRunningRequests = false;
             requests.shrink();
         }
         keepPendingInput();
-        if (queueCapacity() > queueBefore) {
-            sessions.budget().onBuffersGrown(session, queueCapacity() - queueBefore);
+        if (transactionCapacity() > queueBefore) {
+            sessions.budget().onBuffersGrown(session, transactionCapacity() - queueBefore);
         }
         session.reply().shrink(); // only the size of replies that wait is checked
-        if (!awaitsTask || session.reply().size() == 0 || !output.hasOnlyShortReplies()) {
+        if (!isTaskSubmitted || session.reply().size() == 0 || !output.hasOnlyShortReplies()) {
             flushOrDefer();
         }
     }
 
-    private void runAll(ByteBuf buffer, Requests requests) {
+    private void parseAndRunRequests(ByteBuf buffer, Requests requests) {
         long nowNs = clock.nowNs();
         session.info().markActive(nowNs);
-        if (!isTurnOpen) {
-            turnBeganNs = nowNs;
-        } else if (nowNs - turnBeganNs > TURN_NS) {
-            yieldTurn();
+        if (!isTimeSliceOpen) {
+            timeSliceBeganNs = nowNs;
+        } else if (nowNs - timeSliceBeganNs > TIME_SLICE_NS) {
+            yieldToOtherClients();
         }
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
             long from = buffer.memoryAddress() + buffer.readerIndex();
             long end = buffer.memoryAddress() + buffer.writerIndex();
-            long to = Math.min(end, from + reader.knownBytes() + PARSED_BYTES_MAX);
+            long to = Math.min(end, from + reader.knownBytes() + UNCHARGED_PARSE_BYTES_MAX);
             requests.clear();
             long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH_REQUESTS_MAX : 1);
             int complete = requests.count();
             if (complete > 0) {
                 int done = runner.run(session, requests);
                 if (done > 0) {
-                    progressNs = nowNs;
+                    lastProgressAtNs = nowNs;
                 }
                 if (done < complete) {
                     next = done == 0 ? from : requests.endAddress(done - 1);
                     reader.reset(); // a protocol error is found again after the requests that wait
                 }
-                updateLimits();
+                updateReaderLimits();
             }
             buffer.skipBytes((int) (next - from));
-            if (needsTask && !isInTask) {
+            if (mustRunInTask && !isInTask) {
                 submitTask();
                 break;
             }
@@ -461,32 +461,32 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             }
             if (session.reply().size() > output.replyBytesMax()) {
                 flush();
-                if (!replies.acceptsMore()) {
-                    yieldTurn();
+                if (!replyQueue.acceptsMoreReplies()) {
+                    yieldToOtherClients();
                     break;
                 }
             }
-            if (buffer.isReadable() && clock.nowNs() - turnBeganNs > TURN_NS) {
-                yieldTurn();
+            if (buffer.isReadable() && clock.nowNs() - timeSliceBeganNs > TIME_SLICE_NS) {
+                yieldToOtherClients();
             }
         }
         if (session.isWaiting() || !mayRunRequests()) {
-            pausedNs = Math.min(pausedNs, session.info().lastActiveNs());
+            pausedSinceNs = Math.min(pausedSinceNs, session.info().lastActiveNs());
             channel.config().setAutoRead(false);
         }
     }
 
     private void submitTask() {
-        if (!awaitsTask) {
-            awaitsTask = true;
-            resume();
+        if (!isTaskSubmitted) {
+            isTaskSubmitted = true;
+            resumeRequests();
         }
     }
 
     @Override
     public boolean prepareHandoff() {
-        needsTask = loop instanceof HandoffEventLoop;
-        return isInTask || !needsTask;
+        mustRunInTask = loop instanceof HandoffEventLoop;
+        return isInTask || !mustRunInTask;
     }
 
     @Override
@@ -496,15 +496,15 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void handOffLoop() {
-        if (postponed == null) {
-            postponed = new ArrayList<>();
+        if (postponedTasks == null) {
+            postponedTasks = new ArrayList<>();
         }
-        ((HandoffEventLoop) loop).handOff();
+        ((HandoffEventLoop) loop).handOffToStandby();
     }
 
     @Override
     public void takeLoopBack() {
-        ((HandoffEventLoop) loop).takeBack();
+        ((HandoffEventLoop) loop).takeBackFromStandby();
     }
 
     private void runTask(Runnable task) {
@@ -513,19 +513,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void runOrPostpone(Runnable task) {
-        if (postponed == null) {
+        if (postponedTasks == null) {
             task.run();
         } else {
-            postponed.add(task);
+            postponedTasks.add(task);
         }
     }
 
     /// Continues after the event loop has served its other clients. The task needs a delay, because it would otherwise
     /// run before they are served.
-    private void yieldTurn() {
+    private void yieldToOtherClients() {
         if (!hasYielded) {
             hasYielded = true;
-            loop.schedule(resumeNow, 1, TimeUnit.NANOSECONDS);
+            loop.schedule(resumeTask, 1, TimeUnit.NANOSECONDS);
         }
     }
 
@@ -546,7 +546,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private boolean mayRunRequests() {
-        return !hasYielded && output.hasRoom();
+        return !hasYielded && output.hasRoomForReplies();
     }
 
     /// The requests of a closing session are dropped, because they never run, and no limit applies to them.
@@ -559,36 +559,36 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void flushOrDefer() {
-        if (session.isClosing() || session.isWaiting() || !gate.repliesAfterReplicationSend(session)) {
+        if (session.isClosing() || session.isWaiting() || !replyGate.repliesAfterReplicationSend(session)) {
             flush();
             return;
         }
         session.reply().shrink();
         if (!output.hasOnlyShortReplies()
-                && !deferred.tryReserve(session.reply().capacity())) {
+                && !deferredReplies.tryReserveLongReply(session.reply().capacity())) {
             flush();
-        } else if (!isDeferred) {
-            isDeferred = true;
-            deferred.add(this, (SingleThreadEventLoop) loop);
+        } else if (!isFlushDeferred) {
+            isFlushDeferred = true;
+            deferredReplies.add(this, (SingleThreadEventLoop) loop);
         }
     }
 
     void flushDeferred() {
-        if (postponed != null) {
-            postponed.add(this::flushDeferred);
+        if (postponedTasks != null) {
+            postponedTasks.add(this::flushDeferred);
             return;
         }
-        if (isDeferred && !isReleased) {
-            isDeferred = false;
-            runGuarded(flush);
+        if (isFlushDeferred && !isReleased) {
+            isFlushDeferred = false;
+            runGuarded(flushTask);
         }
     }
 
     /// A client that has closed its half of the connection still gets the replies to its last requests.
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-        if (postponed != null) {
-            postponed.add(() -> userEventTriggered(context, event));
+        if (postponedTasks != null) {
+            postponedTasks.add(() -> userEventTriggered(context, event));
             return;
         }
         if (!(event instanceof ChannelInputShutdownEvent)) {
@@ -600,12 +600,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         if (needsOpenInput()) {
             closeIfPeerHasLeft();
         } else {
-            resume();
+            resumeRequests();
         }
     }
 
     private boolean needsOpenInput() {
-        return session.isReplica() || successor != null || isBlocked();
+        return session.isReplica() || nextChannelOwner != null || isBlocked();
     }
 
     private boolean isBlocked() {
@@ -615,8 +615,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private void flush() {
         if (session.isClosing()) {
-            unregister();
-        } else if (output.collectIfBehind()) {
+            unregisterSession();
+        } else if (output.bufferRepliesIfClientLags()) {
             return;
         }
         if (isHandedOver) {
@@ -630,33 +630,33 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Removes the client from the list of clients before it can see the last reply, so that it does not find this
     /// connection there afterwards.
-    private void unregister() {
+    private void unregisterSession() {
         sessions.remove(session);
         session.runDisconnectTasks();
     }
 
     private void onRepliesSent() {
-        if (postponed != null) {
-            postponed.add(this::onRepliesSent);
+        if (postponedTasks != null) {
+            postponedTasks.add(this::onRepliesSent);
             return;
         }
         if (isHandedOver) {
             return;
         }
-        output.checkLimit();
+        output.enforceOutputLimit();
         if (session.isClosing()) {
             closeIfAllSent();
-        } else if (replies.acceptsMore()
+        } else if (replyQueue.acceptsMoreReplies()
                 && (session.reply().size() > 0 || !channel.config().isAutoRead())) {
-            yieldTurn();
+            yieldToOtherClients();
         }
     }
 
     private void closeIfAllSent() {
-        if (replies.isEmpty()) {
-            unregister();
+        if (replyQueue.isEmpty()) {
+            unregisterSession();
             channel.writeAndFlush(channel.alloc().buffer(0))
-                    .addListener(successor == null ? _ -> channel.close() : _ -> execute(this::detach));
+                    .addListener(nextChannelOwner == null ? _ -> channel.close() : _ -> execute(this::detachChannel));
         }
         if (isAdmitted && channel.isActive() && outputBytes() > 0) {
             sessions.add(session); // until it has read its replies, it counts towards all limits
@@ -667,24 +667,24 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     ///
     /// @param next gets the channel without this handler, on the event loop
     void handOver(Consumer<Channel> next) {
-        successor = next;
+        nextChannelOwner = next;
         session.markClosing();
     }
 
-    private void detach() {
-        if (!isReleased && successor != null && channel.isActive() && !isCloseRequested) {
+    private void detachChannel() {
+        if (!isReleased && nextChannelOwner != null && channel.isActive() && !isCloseRequested) {
             isHandedOver = true;
             channel.pipeline().remove(this);
             release();
             channel.config().setAutoRead(true).setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
-            successor.accept(channel);
+            nextChannelOwner.accept(channel);
         }
     }
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext context) {
-        if (replies.acceptsMore()) {
-            yieldTurn(); // with TLS, each flush of a large reply causes this event
+        if (replyQueue.acceptsMoreReplies()) {
+            yieldToOtherClients(); // with TLS, each flush of a large reply causes this event
         }
     }
 
@@ -725,7 +725,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.releaseHeap();
         isReleased = true;
         session.reply().release();
-        replies.close();
+        replyQueue.close();
         input.release();
         reader.forgetIncompleteRequest(); // a task may keep this object, and it is not charged any more
     }
@@ -740,12 +740,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public String remoteAddress() {
-        return ClientAddress.remote(channel);
+        return ClientAddress.formatRemote(channel);
     }
 
     @Override
     public String localAddress() {
-        return ClientAddress.local(channel);
+        return ClientAddress.formatLocal(channel);
     }
 
     @Override
@@ -765,7 +765,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void push(ByteBuf message, Runnable onAccepted) {
         try {
-            loop.execute(() -> output.sendStream(message, onAccepted));
+            loop.execute(() -> output.sendReplicationStream(message, onAccepted));
         } catch (RejectedExecutionException stopped) {
             message.release();
             onAccepted.run();
@@ -795,24 +795,24 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Always runs as a separate task, because the caller may be processing another client's requests.
     @Override
-    public void resume() {
-        loop.execute(resumeNow);
+    public void resumeRequests() {
+        loop.execute(resumeTask);
     }
 
     private void resumeNow() {
         closedConnections.releaseAll();
-        if (postponed != null) {
+        if (postponedTasks != null) {
             return; // the task that has handed off the loop resumes afterwards
         }
-        awaitsTask = false;
+        isTaskSubmitted = false;
         isInTask = true;
         runGuarded(this::continueRequests);
         isInTask = false;
-        var tasks = postponed;
+        var tasks = postponedTasks;
         if (tasks != null) {
-            postponed = null;
+            postponedTasks = null;
             tasks.forEach(this::runGuarded);
-            resume();
+            resumeRequests();
         }
     }
 
@@ -834,29 +834,30 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         session.info().markActive(clock.nowNs()); // a command may have waited for longer than `timeout`
         hasYielded = false;
-        readsAhead = false;
-        isTurnOpen = false;
+        isReadingAhead = false;
+        isTimeSliceOpen = false;
         if (!closesAfterCommand) {
-            runPending();
+            runPendingRequests();
         } else if (!session.isWaiting()) {
             session.markClosing();
         }
         if (isInputClosed) {
-            closeIfDone();
+            closeIfRequestsDone();
             return;
         }
         flushOrDefer();
         if (!session.isWaiting() && mayRunRequests()) {
-            pausedNs = Long.MAX_VALUE;
+            pausedSinceNs = Long.MAX_VALUE;
             channel.config().setAutoRead(true);
         }
         closeIfPeerHasLeft();
     }
 
     /// Sends the replies of a client that has closed its half of the connection, and closes it after the last one.
-    private void closeIfDone() {
-        boolean mayHaveMore = input.get() != null && !replies.acceptsMore(); // a flush may have made room only just now
-        if (!session.isWaiting() && mayRunRequests() && postponed == null && !mayHaveMore) {
+    private void closeIfRequestsDone() {
+        boolean mayHaveMore =
+                input.get() != null && !replyQueue.acceptsMoreReplies(); // a flush may have made room only just now
+        if (!session.isWaiting() && mayRunRequests() && postponedTasks == null && !mayHaveMore) {
             session.markClosing();
         }
         flushOrDefer();
@@ -910,23 +911,23 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             session.markClosing();
             // At once, because the command of another client may need this memory.
             input.release();
-            replies.close();
+            replyQueue.close();
         }
     }
 
     @Override
     public long outputBytes() {
-        return output.bytes();
+        return output.pendingBytes();
     }
 
     @Override
     public long outputCapacity() {
-        return replies.capacity();
+        return replyQueue.bufferCapacityBytes();
     }
 
     @Override
-    public boolean takesReply(long bytes) {
-        return output.takesReply(bytes);
+    public boolean acceptReplyOrClose(long bytes) {
+        return output.acceptReplyOrClose(bytes);
     }
 
     @Override
@@ -935,14 +936,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     @Override
-    public int outputPieces() {
+    public int outputBufferCount() {
         var outbound = channel.unsafe().outboundBuffer();
         return outbound == null ? 0 : outbound.size();
     }
 
     @Override
     public long inputBytes() {
-        return input.bytes();
+        return input.unprocessedBytes();
     }
 
     @Override
@@ -956,8 +957,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     @Override
-    public @Nullable ByteBuf retain(long from, long to) {
-        return input.retain(from, to);
+    public @Nullable ByteBuf retainRequest(long from, long to) {
+        return input.retainSliceIfLarge(from, to);
     }
 
     @Override
@@ -972,12 +973,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public boolean isExternal() {
-        return channel.hasAttr(RespServer.EXTERNAL);
+        return channel.hasAttr(RespServer.IS_EXTERNAL_CLIENT);
     }
 
     @Override
-    public boolean isLocalSocket() {
-        return ClientAddress.isLocalSocket(channel);
+    public boolean isUnixSocket() {
+        return ClientAddress.isUnixSocket(channel);
     }
 
     @Override

@@ -24,64 +24,64 @@ import java.util.function.Predicate;
 /// As in Valkey, the last value wins if a criterion is given twice, except that the ids of several `ID` criteria are
 /// combined. If Redis has the criterion, the errors are those of Redis.
 final class ClientFilter {
-    static final String SYNTAX_OF_ALL = "[ID client-id:integer [client-id:integer ...]]"
+    static final String CRITERIA_SYNTAX = "[ID client-id:integer [client-id:integer ...]]"
             + " [TYPE <NORMAL|MASTER|REPLICA|PUBSUB>] [USER username] [ADDR address] [LADDR address]"
             + " [SKIPME <YES|NO>] [MAXAGE maxage:integer] [NAME name] [IDLE idle:integer] [FLAGS flags]"
             + " [LIB-NAME lib-name] [LIB-VER lib-ver] [DB db:integer] [CAPA capa] [IP ip]";
 
-    private static final String NOT = "NOT-";
+    private static final String NEGATION_PREFIX = "NOT-";
 
     private static final String ID = "ID";
 
-    private static final Set<String> CRITERIA = criteria();
+    private static final Set<String> CRITERION_NAMES = criterionNames();
 
     /// The valid client flags: all that [ClientLine] can show, plus flags that never occur in this server.
-    private static final String FLAGS = "AbBcdeEgiItTMNOPrRSuUx";
+    private static final String VALID_FLAGS = "AbBcdeEgiItTMNOPrRSuUx";
 
     /// `r`: the client understands redirections.
-    private static final String CAPABILITIES = "r";
+    private static final String VALID_CAPABILITIES = "r";
 
-    private static Set<String> criteria() {
-        var both = new HashSet<>(Set.of("SKIPME", "MAXAGE", "IDLE"));
+    private static Set<String> criterionNames() {
+        var names = new HashSet<>(Set.of("SKIPME", "MAXAGE", "IDLE"));
         for (var word : List.of(
                 ID, "TYPE", "USER", "ADDR", "LADDR", "NAME", "FLAGS", "LIB-NAME", "LIB-VER", "DB", "CAPA", "IP")) {
-            both.add(word);
-            both.add(NOT + word);
+            names.add(word);
+            names.add(NEGATION_PREFIX + word);
         }
-        return Set.copyOf(both);
+        return Set.copyOf(names);
     }
 
     private final Call call;
     private final Users users;
-    private final int databases;
-    private final boolean isList;
+    private final int databaseCount;
+    private final boolean isClientList;
     private final Map<String, Predicate<Session>> criteria = new HashMap<>();
     private final Set<Long> ids = new HashSet<>();
-    private final Set<Long> otherIds = new HashSet<>();
+    private final Set<Long> excludedIds = new HashSet<>();
     private boolean skipsCaller;
 
-    private ClientFilter(Call call, Users users, int databases, boolean isList) {
+    private ClientFilter(Call call, Users users, int databaseCount, boolean isClientList) {
         this.call = call;
         this.users = users;
-        this.databases = databases;
-        this.isList = isList;
-        this.skipsCaller = !isList;
+        this.databaseCount = databaseCount;
+        this.isClientList = isClientList;
+        this.skipsCaller = !isClientList;
     }
 
     /// The filter of CLIENT LIST, which includes the caller by default.
-    static ClientFilter toList(Call call, Users users, int databases) {
-        return new ClientFilter(call, users, databases, true).read();
+    static ClientFilter forClientList(Call call, Users users, int databaseCount) {
+        return new ClientFilter(call, users, databaseCount, true).parseCriteria();
     }
 
     /// The filter of CLIENT KILL, which excludes the caller by default.
-    static ClientFilter toKill(Call call, Users users, int databases) {
-        return new ClientFilter(call, users, databases, false).read();
+    static ClientFilter forClientKill(Call call, Users users, int databaseCount) {
+        return new ClientFilter(call, users, databaseCount, false).parseCriteria();
     }
 
     /// Reads all remaining arguments as criteria.
     ///
     /// @throws CommandException in Redis's order of checks (networking.c, clientKillCommand)
-    private ClientFilter read() {
+    private ClientFilter parseCriteria() {
         call.requireArgumentsFitHeap(2);
         var options = call.optionsFrom(2);
         while (options.next()) {
@@ -90,25 +90,26 @@ final class ClientFilter {
             }
             var word = Ascii.toUpperCase(options.current().toString());
             if (word.equals("SKIPME")) {
-                skipsCaller = yesOrNo(options);
+                skipsCaller = parseYesOrNo(options);
             } else if (word.equals("MAXAGE")) {
                 long seconds = parsePositive(options.value(), "maxage");
                 criteria.put(word, session -> session.info().ageSeconds() >= seconds);
             } else if (word.equals("IDLE")) {
                 long seconds = parsePositive(options.value(), "idle");
                 criteria.put(word, session -> session.info().idleSeconds() >= seconds);
-            } else if (word.startsWith(NOT)) {
+            } else if (word.startsWith(NEGATION_PREFIX)) {
                 criteria.put(
                         word,
-                        criterion(word.substring(NOT.length()), true, options).negate());
+                        parseCriterion(word.substring(NEGATION_PREFIX.length()), true, options)
+                                .negate());
             } else {
-                criteria.put(word, criterion(word, false, options));
+                criteria.put(word, parseCriterion(word, false, options));
             }
         }
         return this;
     }
 
-    private static boolean yesOrNo(Options options) {
+    private static boolean parseYesOrNo(Options options) {
         options.value();
         if (!options.is("yes") && !options.is("no")) {
             throw SYNTAX;
@@ -116,21 +117,21 @@ final class ClientFilter {
         return options.is("yes");
     }
 
-    private static long parsePositive(Slice value, String what) {
+    private static long parsePositive(Slice value, String criterionName) {
         if (!value.isLong()) {
-            throw CommandException.error(what + " is not an integer or out of range");
+            throw CommandException.error(criterionName + " is not an integer or out of range");
         }
         if (value.toLong() <= 0) {
-            throw CommandException.error(what + " should be greater than 0");
+            throw CommandException.error(criterionName + " should be greater than 0");
         }
         return value.toLong();
     }
 
-    private Predicate<Session> criterion(String word, boolean isNegated, Options options) {
+    private Predicate<Session> parseCriterion(String word, boolean isNegated, Options options) {
         return switch (word) {
-            case ID -> isNegated ? otherIds(options) : ids(options);
+            case ID -> isNegated ? parseExcludedIds(options) : parseIds(options);
             case "TYPE" -> {
-                var type = ClientType.read(options.value());
+                var type = ClientType.parse(options.value());
                 yield session -> type == ClientType.of(session);
             }
             case "ADDR" -> {
@@ -143,9 +144,9 @@ final class ClientFilter {
             }
             case "IP" -> {
                 var ip = options.value().toString();
-                yield session -> ip.equals(host(session.connection().remoteAddress()));
+                yield session -> ip.equals(hostOf(session.connection().remoteAddress()));
             }
-            case "USER" -> user(options.value());
+            case "USER" -> userCriterion(options.value());
             case "NAME" -> {
                 var name = options.value().toBytes();
                 yield session -> Arrays.equals(name, session.info().name());
@@ -159,18 +160,20 @@ final class ClientFilter {
                 yield session -> Arrays.equals(version, session.info().libraryVersion());
             }
             case "DB" -> {
-                long db = database(options.value(), isNegated);
+                long db = parseDatabase(options.value(), isNegated);
                 yield session -> session.db() == db;
             }
             case "FLAGS" -> {
-                var flags = letters(options.value(), FLAGS, "flags", isNegated ? "NOT-FLAGS" : "provided");
+                var flags =
+                        parseFlagLetters(options.value(), VALID_FLAGS, "flags", isNegated ? "NOT-FLAGS" : "provided");
                 yield session -> {
                     var shown = ClientLine.flags(session);
                     return flags.chars().allMatch(flag -> shown.indexOf(flag) >= 0);
                 };
             }
             case "CAPA" -> {
-                var wanted = letters(options.value(), CAPABILITIES, "capa", isNegated ? "NOT-CAPA" : "provided");
+                var wanted = parseFlagLetters(
+                        options.value(), VALID_CAPABILITIES, "capa", isNegated ? "NOT-CAPA" : "provided");
                 yield session -> wanted.isEmpty() || session.options().followsRedirects();
             }
             default -> throw SYNTAX;
@@ -178,11 +181,11 @@ final class ClientFilter {
     }
 
     /// Parses one or more client ids. In CLIENT LIST, Redis accepts any number, even one below 1.
-    private Predicate<Session> ids(Options options) {
+    private Predicate<Session> parseIds(Options options) {
         do {
             var id = options.value();
-            if (!id.isLong() || (!isList && id.toLong() < 1)) {
-                throw CommandException.error(isList ? "Invalid client ID" : "client-id should be greater than 0");
+            if (!id.isLong() || (!isClientList && id.toLong() < 1)) {
+                throw CommandException.error(isClientList ? "Invalid client ID" : "client-id should be greater than 0");
             }
             ids.add(id.toLong());
         } while (options.hasMore(1) && isId(call.at(options.index() + 1)));
@@ -190,7 +193,7 @@ final class ClientFilter {
     }
 
     /// Parses the client ids of `NOT-ID`, which only Valkey has.
-    private Predicate<Session> otherIds(Options options) {
+    private Predicate<Session> parseExcludedIds(Options options) {
         do {
             var id = options.value();
             if (!id.isLong()) {
@@ -199,17 +202,17 @@ final class ClientFilter {
             if (id.toLong() < 1) {
                 throw CommandException.error("client-id should be greater than 0");
             }
-            otherIds.add(id.toLong());
+            excludedIds.add(id.toLong());
         } while (options.hasMore(1) && call.at(options.index() + 1).isLong());
-        return session -> otherIds.contains(session.id());
+        return session -> excludedIds.contains(session.id());
     }
 
     /// As in Redis: in CLIENT LIST, an argument after an id that is not a criterion must be an id, too.
     private boolean isId(Slice word) {
-        return word.isLong() || (isList && !CRITERIA.contains(Ascii.toUpperCase(word.toString())));
+        return word.isLong() || (isClientList && !CRITERION_NAMES.contains(Ascii.toUpperCase(word.toString())));
     }
 
-    private Predicate<Session> user(Slice name) {
+    private Predicate<Session> userCriterion(Slice name) {
         var user = users.find(Users.toLatin1(name));
         if (user == null) {
             throw CommandException.error("No such user '" + name + "'");
@@ -217,26 +220,27 @@ final class ClientFilter {
         return session -> session.user() == user;
     }
 
-    private long database(Slice value, boolean isNegated) {
+    private long parseDatabase(Slice value, boolean isNegated) {
         var name = isNegated ? "NOT-DB" : "DB";
         if (!value.isLong() || value.toLong() != (int) value.toLong()) {
             throw CommandException.error(name + " is not an integer or out of range");
         }
-        if (value.toLong() < 0 || value.toLong() >= databases) {
-            throw CommandException.error(name + " number should be between 0 and " + (databases - 1));
+        if (value.toLong() < 0 || value.toLong() >= databaseCount) {
+            throw CommandException.error(name + " number should be between 0 and " + (databaseCount - 1));
         }
         return value.toLong();
     }
 
-    private static String letters(Slice value, String known, String what, String filter) {
+    private static String parseFlagLetters(Slice value, String validLetters, String what, String filter) {
         var letters = value.toString();
-        if (letters.chars().anyMatch(letter -> known.indexOf(letter) < 0)) {
+        if (letters.chars().anyMatch(letter -> validLetters.indexOf(letter) < 0)) {
             throw CommandException.error("Unknown " + what + " found in the " + filter + " filter: " + letters);
         }
-        return CharMatcher.anyOf(letters).retainFrom(known); // each once, because each client is compared with them
+        return CharMatcher.anyOf(letters)
+                .retainFrom(validLetters); // each once, because each client is compared with them
     }
 
-    private static String host(String address) {
+    private static String hostOf(String address) {
         int colon = address.lastIndexOf(':');
         var host = colon < 0 ? address : address.substring(0, colon);
         return host.startsWith("[") ? host.substring(1, host.length() - 1) : host;

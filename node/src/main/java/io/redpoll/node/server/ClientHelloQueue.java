@@ -21,13 +21,13 @@ final class ClientHelloQueue {
 
     /// The type of a record with a ServerHello, the offset of its random bytes, and how these begin in a
     /// HelloRetryRequest (RFC 8446, section 4.1.3).
-    private static final byte HANDSHAKE = 22;
+    private static final byte HANDSHAKE_RECORD_TYPE = 22;
 
-    private static final int RANDOM_OFFSET = 11;
-    private static final long RETRY_RANDOM_START = 0xCF21AD74E59A6111L;
+    private static final int SERVER_RANDOM_OFFSET = 11;
+    private static final long HELLO_RETRY_RANDOM_PREFIX = 0xCF21AD74E59A6111L;
 
     private final EventLoop loop;
-    private final Queue<Gate> waiting = new ArrayDeque<>();
+    private final Queue<Gate> waitingGates = new ArrayDeque<>();
     private boolean isScheduled;
     private long scheduledAtNs;
 
@@ -40,8 +40,8 @@ final class ClientHelloQueue {
         return new Gate();
     }
 
-    private void schedule() {
-        if (!isScheduled && !waiting.isEmpty()) {
+    private void scheduleTurn() {
+        if (!isScheduled && !waitingGates.isEmpty()) {
             isScheduled = true;
             scheduledAtNs = System.nanoTime();
             loop.schedule(this::runTurn, 1, TimeUnit.NANOSECONDS); // without a delay, it would run before other clients
@@ -53,63 +53,63 @@ final class ClientHelloQueue {
         long beganNs = System.nanoTime();
         long turnNs = Math.clamp(beganNs - scheduledAtNs, TURN_NS_MIN, TURN_NS_MAX);
         do {
-            waiting.remove().forwardHeldBytes();
-        } while (!waiting.isEmpty() && System.nanoTime() - beganNs < turnNs);
-        schedule();
+            waitingGates.remove().forwardHeldBytes();
+        } while (!waitingGates.isEmpty() && System.nanoTime() - beganNs < turnNs);
+        scheduleTurn();
     }
 
     /// A HelloRetryRequest does not count, because a second ClientHello follows it.
     private static boolean isServerHello(ByteBuf record) {
         int start = record.readerIndex();
-        return record.readableBytes() >= RANDOM_OFFSET + Long.BYTES
-                && record.getByte(start) == HANDSHAKE
-                && record.getLong(start + RANDOM_OFFSET) != RETRY_RANDOM_START;
+        return record.readableBytes() >= SERVER_RANDOM_OFFSET + Long.BYTES
+                && record.getByte(start) == HANDSHAKE_RECORD_TYPE
+                && record.getLong(start + SERVER_RANDOM_OFFSET) != HELLO_RETRY_RANDOM_PREFIX;
     }
 
     /// Holds back what a connection receives until the server has answered. No requests can come before that.
     private final class Gate extends ChannelDuplexHandler {
         private @Nullable ChannelHandlerContext context;
-        private @Nullable ByteBuf held;
-        private boolean hasAnswered;
+        private @Nullable ByteBuf heldBytes;
+        private boolean hasSentServerHello;
 
         @Override
         public void channelRead(ChannelHandlerContext from, Object message) {
             var received = (ByteBuf) message;
-            if (held == null) {
+            if (heldBytes == null) {
                 context = from;
-                held = from.alloc().buffer(received.readableBytes());
-                waiting.add(this);
-                schedule();
+                heldBytes = from.alloc().buffer(received.readableBytes());
+                waitingGates.add(this);
+                scheduleTurn();
             }
-            held.writeBytes(received);
+            heldBytes.writeBytes(received);
             received.release();
         }
 
         void forwardHeldBytes() {
-            var received = held;
+            var received = heldBytes;
             var to = context;
             if (received == null || to == null || !to.channel().isActive()) {
                 return;
             }
-            held = null;
+            heldBytes = null;
             to.fireChannelRead(received).fireChannelReadComplete();
-            if (hasAnswered && !to.isRemoved()) {
+            if (hasSentServerHello && !to.isRemoved()) {
                 to.pipeline().remove(this);
             }
         }
 
         @Override
         public void write(ChannelHandlerContext to, Object message, ChannelPromise promise) {
-            hasAnswered |= message instanceof ByteBuf record && isServerHello(record);
+            hasSentServerHello |= message instanceof ByteBuf record && isServerHello(record);
             to.write(message, promise);
         }
 
         @Override
         public void handlerRemoved(ChannelHandlerContext from) {
             context = null;
-            if (held != null) {
-                held.release();
-                held = null;
+            if (heldBytes != null) {
+                heldBytes.release();
+                heldBytes = null;
             }
         }
     }

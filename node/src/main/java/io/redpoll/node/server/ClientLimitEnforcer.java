@@ -20,7 +20,7 @@ final class ClientLimitEnforcer {
     private final ScheduledExecutorService timer;
     private long periodMs = PERIOD_MS;
     private long sinceClientCheckMs;
-    private long receivedBytes;
+    private long lastBytesReceived;
 
     /// @param timer has a single thread, which does all the work
     ClientLimitEnforcer(Sessions sessions, TlsHandshakes handshakes, ScheduledExecutorService timer) {
@@ -34,27 +34,27 @@ final class ClientLimitEnforcer {
     }
 
     private void scheduleNextRun() {
-        timer.schedule(this::enforce, periodMs, TimeUnit.MILLISECONDS);
+        timer.schedule(this::enforceLimits, periodMs, TimeUnit.MILLISECONDS);
     }
 
-    private void enforce() {
+    private void enforceLimits() {
         try {
             sessions.budget().enforceLimits();
-            handshakes.closeIfOverfull();
+            handshakes.closeNewestIfOverCeiling();
             sinceClientCheckMs += periodMs;
             if (sinceClientCheckMs >= CLIENT_CHECK_PERIOD_MS) {
                 sinceClientCheckMs = 0;
-                checkLimits();
+                scheduleClientChecks();
             }
             long received = sessions.bytesReceived();
-            periodMs = received - receivedBytes > IDLE_BYTES_MAX ? PERIOD_MS : IDLE_PERIOD_MS;
-            receivedBytes = received;
+            periodMs = received - lastBytesReceived > IDLE_BYTES_MAX ? PERIOD_MS : IDLE_PERIOD_MS;
+            lastBytesReceived = received;
         } finally {
             scheduleNextRun();
         }
     }
 
-    private void checkLimits() {
+    private void scheduleClientChecks() {
         for (var session : sessions.all()) {
             if (session.connection() instanceof ClientConnection connection && connection.needsLimitCheck()) {
                 connection.scheduleLimitCheck();

@@ -27,7 +27,7 @@ public final class ClientLine {
                 + " addr=" + connection.remoteAddress()
                 + " laddr=" + connection.localAddress()
                 + " fd=" + connection.descriptor()
-                + " name=" + text(session.info().name())
+                + " name=" + asciiString(session.info().name())
                 + " age=" + session.info().ageSeconds()
                 + " idle=" + session.info().idleSeconds()
                 + " flags=" + flags(session)
@@ -44,7 +44,7 @@ public final class ClientLine {
                 + " rbs=" + reply
                 + " rbp=" + reply
                 + " obl=" + 0 // a reply in progress is no output yet
-                + " oll=" + connection.outputPieces()
+                + " oll=" + connection.outputBufferCount()
                 + " omem=" + output
                 + " tot-mem=" + ClientBudget.of(session)
                 + " events=" + (output > 0 ? "rw" : "r")
@@ -52,14 +52,14 @@ public final class ClientLine {
                 + " user=" + Ascii.truncate(session.user().name(), USER_LENGTH_MAX, "...")
                 + " redir=" + (tracking == null ? -1 : tracking.redirectClientId())
                 + " resp=" + session.reply().protocol()
-                + " lib-name=" + text(session.info().libraryName())
-                + " lib-ver=" + text(session.info().libraryVersion())
+                + " lib-name=" + asciiString(session.info().libraryName())
+                + " lib-ver=" + asciiString(session.info().libraryVersion())
                 + " tot-net-in=" + connection.bytesReceived()
                 + " tot-net-out=" + connection.bytesSent()
                 + " tot-cmds=" + session.info().commandCount();
     }
 
-    private static String text(byte[] ascii) {
+    private static String asciiString(byte[] ascii) {
         return new String(ascii, StandardCharsets.ISO_8859_1);
     }
 
@@ -68,26 +68,26 @@ public final class ClientLine {
         var transaction = session.transaction();
         var tracking = session.subscriptions().tracking();
         var flags = new StringBuilder();
-        append(flags, 'S', session.isReplica());
-        append(flags, 'O', session.subscriptions().isMonitor());
-        append(flags, 'P', session.subscriptions().isSubscriber());
-        append(flags, 'x', session.isInMulti());
-        append(flags, 'b', session.isWaiting());
-        append(flags, 't', tracking != null);
-        append(flags, 'R', tracking != null && tracking.isRedirectBroken());
-        append(flags, 'B', tracking != null && tracking.isBroadcast());
-        append(flags, 'd', transaction != null && transaction.isWatchedKeyTouched());
-        append(flags, 'c', session.isClosing());
-        append(flags, 'U', session.connection().isLocalSocket());
-        append(flags, 'r', session.options().isReadonly());
-        append(flags, 'I', session.options().isImportSource());
-        append(flags, 'e', session.options().isNoEvict());
-        append(flags, 'T', session.options().isNoTouch());
+        appendFlagIf(flags, 'S', session.isReplica());
+        appendFlagIf(flags, 'O', session.subscriptions().isMonitor());
+        appendFlagIf(flags, 'P', session.subscriptions().isSubscriber());
+        appendFlagIf(flags, 'x', session.isInMulti());
+        appendFlagIf(flags, 'b', session.isWaiting());
+        appendFlagIf(flags, 't', tracking != null);
+        appendFlagIf(flags, 'R', tracking != null && tracking.isRedirectBroken());
+        appendFlagIf(flags, 'B', tracking != null && tracking.isBroadcast());
+        appendFlagIf(flags, 'd', transaction != null && transaction.isWatchedKeyTouched());
+        appendFlagIf(flags, 'c', session.isClosing());
+        appendFlagIf(flags, 'U', session.connection().isUnixSocket());
+        appendFlagIf(flags, 'r', session.options().isReadonly());
+        appendFlagIf(flags, 'I', session.options().isImportSource());
+        appendFlagIf(flags, 'e', session.options().isNoEvict());
+        appendFlagIf(flags, 'T', session.options().isNoTouch());
         return flags.isEmpty() ? "N" : flags.toString();
     }
 
-    private static void append(StringBuilder flags, char flag, boolean is) {
-        if (is) {
+    private static void appendFlagIf(StringBuilder flags, char flag, boolean isSet) {
+        if (isSet) {
             flags.append(flag);
         }
     }

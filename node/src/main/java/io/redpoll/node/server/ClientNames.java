@@ -16,13 +16,13 @@ final class ClientNames {
     }
 
     /// Like [#requireValid(Slice)], with a description for the error.
-    static Slice requireValid(Slice text, String what) {
+    static Slice requireValid(Slice text, String description) {
         if (text.length() > BYTES_MAX) {
             throw CommandException.ARGUMENT_TOO_LONG;
         }
         for (int i = 0; i < text.length(); i++) {
             if (text.at(i) < '!' || text.at(i) > '~') {
-                throw CommandException.error(what + " cannot contain spaces, newlines or special characters.");
+                throw CommandException.error(description + " cannot contain spaces, newlines or special characters.");
             }
         }
         return text;

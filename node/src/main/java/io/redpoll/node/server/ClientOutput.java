@@ -33,9 +33,9 @@ final class ClientOutput {
     private final MonotonicClock clock;
     private final ServerLimits limits;
     private final Sessions sessions;
-    private final ReplyGate gate;
+    private final ReplyGate replyGate;
     private final ReplyQueue replies;
-    private final UnreadOutput unread = new UnreadOutput();
+    private final UnreadOutput unreadOutput = new UnreadOutput();
     private long bytesSent;
     private long lastUnreadBytes;
 
@@ -47,14 +47,14 @@ final class ClientOutput {
             MonotonicClock clock,
             ServerLimits limits,
             Sessions sessions,
-            ReplyGate gate,
+            ReplyGate replyGate,
             ReplyQueue replies) {
         this.channel = channel;
         this.session = session;
         this.clock = clock;
         this.limits = limits;
         this.sessions = sessions;
-        this.gate = gate;
+        this.replyGate = replyGate;
         this.replies = replies;
     }
 
@@ -62,11 +62,11 @@ final class ClientOutput {
     /// read the earlier ones.
     ///
     /// @return false if the replies are to be sent now
-    boolean collectIfBehind() {
-        if (replies.acceptsMore() || session.reply().size() > replyBytesMax() || session.isReplica()) {
+    boolean bufferRepliesIfClientLags() {
+        if (replies.acceptsMoreReplies() || session.reply().size() > replyBytesMax() || session.isReplica()) {
             return false;
         }
-        checkLimit();
+        enforceOutputLimit();
         sessions.budget().onBuffersGrown(session, session.reply().capacity());
         if (!channel.isOpen()) {
             session.reply().release();
@@ -84,7 +84,7 @@ final class ClientOutput {
     void sendReplies() {
         var bytes = session.reply().takeBuffer();
         if (bytes != null && session.isReplica()) {
-            refuseToReply(bytes);
+            dropReplyAndCloseReplica(bytes);
         } else if (bytes != null) {
             send(bytes);
         }
@@ -98,7 +98,7 @@ final class ClientOutput {
     ///
     /// @return false if the message was appended, so that the caller must flush the replies
     boolean sendMessage(ByteBuf message) {
-        if (!replies.acceptsMore() && message.readableBytes() < REPLY_BYTES_MAX) {
+        if (!replies.acceptsMoreReplies() && message.readableBytes() < REPLY_BYTES_MAX) {
             session.reply().append(message);
             return false;
         }
@@ -108,7 +108,7 @@ final class ClientOutput {
     }
 
     /// Sends a part of the replication stream, to which no limit of this class applies.
-    void sendStream(ByteBuf message, Runnable onAccepted) {
+    void sendReplicationStream(ByteBuf message, Runnable onAccepted) {
         countSent(message);
         channel.writeAndFlush(message).addListener(done -> onAccepted.run());
     }
@@ -118,9 +118,9 @@ final class ClientOutput {
         int capacity = bytes.capacity();
         boolean mayFillSocket = bytes.readableBytes() > UNCOUNTED_REPLY_BYTES_MAX;
         countSent(bytes);
-        replies.send(bytes, gate.sendConditionFor(session));
-        checkLimit();
-        if (mayFillSocket || bytes() > 0) {
+        replies.send(bytes, replyGate.sendConditionFor(session));
+        enforceOutputLimit();
+        if (mayFillSocket || pendingBytes() > 0) {
             sessions.budget().onBuffersGrown(session, capacity);
         }
     }
@@ -132,7 +132,7 @@ final class ClientOutput {
 
     /// Drops a reply to a replica and closes the connection, as Redis does. The replica would mistake the reply for a
     /// part of the replication stream.
-    private void refuseToReply(ByteBuf bytes) {
+    private void dropReplyAndCloseReplica(ByteBuf bytes) {
         bytes.release();
         var command = session.info().lastCommand();
         LOG.log(Level.WARNING, "Replica generated a reply to command ''{0}'', disconnecting it: {1}", new Object[] {
@@ -143,40 +143,40 @@ final class ClientOutput {
 
     /// Closes the client if it has too many unread replies. A replica's limit is checked by the replication code
     /// instead, because most of its unread data is still held there.
-    void checkLimit() {
+    void enforceOutputLimit() {
         long bytes = session.isReplica() ? 0 : unreadBytes();
         if (bytes == 0) {
-            unread.reset();
+            unreadOutput.reset();
             return;
         }
         boolean isOverLimit = session.isAuthenticated()
-                ? unread.exceedsLimit(
+                ? unreadOutput.exceedsLimit(
                         bytes, limits.outputLimit(session.subscriptions().isSubscriber()), clock.nowNs())
                 : bytes > UNAUTHENTICATED_UNREAD_BYTES_MAX;
         if (isOverLimit && !session.isClosing()) {
             session.markClosing();
-            closeForOutput(bytes);
+            closeForOutputLimit(bytes);
         }
     }
 
     /// Checks the hard limit of `client-output-buffer-limit` and the clients' memory budget. The soft limit is not
     /// checked here, because it applies only to replies that were already sent.
-    boolean takesReply(long bytes) {
+    boolean acceptReplyOrClose(long bytes) {
         long hardBytes =
                 limits.outputLimit(session.subscriptions().isSubscriber()).hardBytes();
-        long unreadBytes = bytes() + bytes;
+        long unreadBytes = pendingBytes() + bytes;
         boolean isOverLimit = hardBytes > 0 && unreadBytes > hardBytes;
         if (!isOverLimit && sessions.budget().tryMakeRoomForReply(session, bytes)) {
             return true;
         }
         if (channel.isOpen() && !hasRefusedReply) { // the command may continue, and check again
             hasRefusedReply = true;
-            closeForOutput(unreadBytes);
+            closeForOutputLimit(unreadBytes);
         }
         return false;
     }
 
-    private void closeForOutput(long bytes) {
+    private void closeForOutputLimit(long bytes) {
         LOG.log(Level.WARNING, "Closing {0}: {1} bytes of unread replies, more than its limit", new Object[] {
             session.connection(), Long.toString(bytes)
         });
@@ -186,7 +186,7 @@ final class ClientOutput {
 
     /// The bytes of all replies and messages that the client has not read.
     private long unreadBytes() {
-        return bytes() + session.reply().size();
+        return pendingBytes() + session.reply().size();
     }
 
     int replyBytesMax() {
@@ -196,17 +196,17 @@ final class ClientOutput {
     /// Whether the number of unread bytes has changed since the last call.
     boolean hasUnreadBytesChanged() {
         long before = lastUnreadBytes;
-        lastUnreadBytes = bytes();
+        lastUnreadBytes = pendingBytes();
         return lastUnreadBytes != before;
     }
 
     /// Whether more requests may run, although the client may not have read the last replies.
-    boolean hasRoom() {
-        return replies.acceptsMore() || unreadBytes() < UNREAD_BYTES_MAX;
+    boolean hasRoomForReplies() {
+        return replies.acceptsMoreReplies() || unreadBytes() < UNREAD_BYTES_MAX;
     }
 
     /// The bytes that were sent, but that the socket has not taken yet.
-    long bytes() {
+    long pendingBytes() {
         var outbound = channel.unsafe().outboundBuffer();
         return replies.waitingBytes() + (outbound == null ? 0 : outbound.totalPendingWriteBytes());
     }

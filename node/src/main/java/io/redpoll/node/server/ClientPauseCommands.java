@@ -19,7 +19,7 @@ import java.util.concurrent.TimeUnit;
 /// CLIENT PAUSE and CLIENT UNPAUSE: hold back the commands of all clients, or only writes.
 public final class ClientPauseCommands implements Family {
     /// How often to check whether a pause has ended, because a shorter pause may have replaced it.
-    private static final long CHECK_MS = 100;
+    private static final long END_CHECK_PERIOD_MS = 100;
 
     private final Pauses pauses;
     private final MonotonicClock clock;
@@ -52,12 +52,12 @@ public final class ClientPauseCommands implements Family {
             throw CommandException.error(
                     "unknown subcommand or wrong number of arguments for '" + call.at(1) + "'. Try CLIENT HELP.");
         }
-        boolean all = call.count() == 3 || call.at(3).is("ALL");
-        if (!all && !call.at(3).is("WRITE")) {
+        boolean pausesAllCommands = call.count() == 3 || call.at(3).is("ALL");
+        if (!pausesAllCommands && !call.at(3).is("WRITE")) {
             throw CommandException.error("CLIENT PAUSE mode must be WRITE or ALL");
         }
         long ms = call.timeoutMsAt(2);
-        pauses.pauseClients(ms, all, clock.nowNs());
+        pauses.pauseClients(ms, pausesAllCommands, clock.nowNs());
         scheduleEndCheck(ms);
         call.reply().ok();
     }
@@ -66,7 +66,7 @@ public final class ClientPauseCommands implements Family {
     private synchronized void scheduleEndCheck(long ms) {
         if (!isCheckScheduled) {
             isCheckScheduled = true;
-            timer.schedule(this::checkPauseEnd, Math.min(ms, CHECK_MS), TimeUnit.MILLISECONDS);
+            timer.schedule(this::checkPauseEnd, Math.min(ms, END_CHECK_PERIOD_MS), TimeUnit.MILLISECONDS);
         }
     }
 

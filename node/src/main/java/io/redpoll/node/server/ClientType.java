@@ -13,7 +13,7 @@ enum ClientType {
     MASTER;
 
     /// @throws CommandException if it is not a type
-    static ClientType read(Slice word) {
+    static ClientType parse(Slice word) {
         if (word.is("normal")) {
             return NORMAL;
         }

@@ -135,7 +135,7 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array of full names, subcommands included.
     void commandList(Call call) {
-        Predicate<Command> filter = call.count() == 2 ? each -> true : filter(call);
+        Predicate<Command> filter = call.count() == 2 ? each -> true : parseFilter(call);
         var names = table.get().allCommands().stream()
                 .filter(each -> table.get().find(each.name) != null) // not those that rename-command has disabled
                 .filter(filter)
@@ -145,7 +145,7 @@ public final class CommandCommands implements Family {
         names.forEach(call.reply()::bulk);
     }
 
-    private static Predicate<Command> filter(Call call) {
+    private static Predicate<Command> parseFilter(Call call) {
         if (call.count() != 5 || !call.at(2).is("FILTERBY")) {
             throw SYNTAX;
         }
@@ -174,7 +174,7 @@ public final class CommandCommands implements Family {
     /// Replies with an array of keys.
     void commandGetkeys(Call call) {
         var inner = innerCommand(call);
-        var keys = keys(inner);
+        var keys = findKeyPositions(inner);
         call.reply().array(keys.count());
         for (int i = 0; i < keys.count(); i++) {
             call.reply().bulk(inner.at(keys.positionOf(i)));
@@ -196,7 +196,7 @@ public final class CommandCommands implements Family {
     /// Replies with an array with a pair for each key: the key and its access flags.
     void commandGetkeysandflags(Call call) {
         var inner = innerCommand(call);
-        var keys = keys(inner);
+        var keys = findKeyPositions(inner);
         var reply = call.reply();
         reply.array(keys.count());
         for (int i = 0; i < keys.count(); i++) {
@@ -208,7 +208,7 @@ public final class CommandCommands implements Family {
         }
     }
 
-    private KeyPositions keys(Arguments inner) {
+    private KeyPositions findKeyPositions(Arguments inner) {
         var asked = table.get().find(inner.at(0));
         if (asked != null && asked.hasSubcommands() && inner.count() > 1) {
             asked = asked.subcommand(inner.at(1));

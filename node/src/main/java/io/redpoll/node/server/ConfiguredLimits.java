@@ -22,29 +22,29 @@ public final class ConfiguredLimits implements ServerLimits {
 
     private final int clientsMaxByDescriptors =
             Math.clamp(FileDescriptors.OPEN_FILES_MAX - DESCRIPTORS_RESERVED, 1, Integer.MAX_VALUE);
-    private volatile ServerConfig server;
+    private volatile ServerConfig serverConfig;
 
-    private final KeyspaceConfig keyspace;
+    private final KeyspaceConfig keyspaceConfig;
     private final Users users;
 
-    /// @param keyspace provides `maxmemory`, because `maxmemory-clients` may be a percentage of it
-    public ConfiguredLimits(Config config, KeyspaceConfig keyspace, Users users) {
-        this.keyspace = keyspace;
+    /// @param keyspaceConfig provides `maxmemory`, because `maxmemory-clients` may be a percentage of it
+    public ConfiguredLimits(Config config, KeyspaceConfig keyspaceConfig, Users users) {
+        this.keyspaceConfig = keyspaceConfig;
         this.users = users;
-        server = config.subscribe(ServerConfig::of, this::change);
-        if (server.clientsMax() > clientsMaxByDescriptors) {
+        serverConfig = config.subscribe(ServerConfig::of, this::applyConfig);
+        if (serverConfig.clientsMax() > clientsMaxByDescriptors) {
             LOG.log(
                     Level.WARNING,
                     "maxclients has been reduced from {0} to {1}, because the process may open only {2} files. If you need"
                             + " more clients, increase 'ulimit -n'",
                     new Object[] {
-                        Integer.toString(server.clientsMax()),
+                        Integer.toString(serverConfig.clientsMax()),
                         Integer.toString(clientsMaxByDescriptors),
                         Long.toString(FileDescriptors.OPEN_FILES_MAX)
                     });
-            server = ServerConfig.lowerMaxclients(config, clientsMaxByDescriptors);
+            serverConfig = ServerConfig.lowerMaxclients(config, clientsMaxByDescriptors);
         }
-        logHeapLimit(server);
+        logHeapLimit(serverConfig);
     }
 
     private static void logHeapLimit(ServerConfig wanted) {
@@ -56,64 +56,64 @@ public final class ConfiguredLimits implements ServerLimits {
         }
     }
 
-    private void change(ServerConfig changed) throws ConfigException {
+    private void applyConfig(ServerConfig changed) throws ConfigException {
         if (changed.clientsMax() > clientsMaxByDescriptors) {
             throw new ConfigException(
                     "maxclients",
                     "The operating system is not able to handle the specified number of clients, try with "
                             + clientsMaxByDescriptors);
         }
-        if (changed.clientsMax() != server.clientsMax()) {
+        if (changed.clientsMax() != serverConfig.clientsMax()) {
             logHeapLimit(changed);
         }
-        server = changed;
+        serverConfig = changed;
     }
 
     @Override
     public int clientsMax() {
-        return server.clientsMax();
+        return serverConfig.clientsMax();
     }
 
     @Override
-    public long idleSeconds() {
-        return server.idleTimeoutSeconds();
+    public long idleTimeoutSeconds() {
+        return serverConfig.idleTimeoutSeconds();
     }
 
     @Override
     public long argumentBytesMax() {
-        return server.bulkBytesMax();
+        return serverConfig.bulkBytesMax();
     }
 
     @Override
-    public long queryBytesMax() {
-        return server.queryBufferBytesMax();
+    public long queryBufferBytesMax() {
+        return serverConfig.queryBufferBytesMax();
     }
 
     @Override
     public int keepaliveSeconds() {
-        return server.tcpKeepaliveSeconds();
+        return serverConfig.tcpKeepaliveSeconds();
     }
 
     @Override
     public int busyPollUs() {
-        return server.busyPollUs();
+        return serverConfig.busyPollUs();
     }
 
     @Override
     public OutputLimits.Limit outputLimit(boolean isSubscriber) {
         return isSubscriber
-                ? server.outputLimits().pubsub()
-                : server.outputLimits().normal();
+                ? serverConfig.outputLimits().pubsub()
+                : serverConfig.outputLimits().normal();
     }
 
     @Override
     public long clientMemoryMax() {
-        return server.clientMemoryLimit().bytesMax(keyspace.maxmemoryBytes());
+        return serverConfig.clientMemoryLimit().bytesMax(keyspaceConfig.maxmemoryBytes());
     }
 
     @Override
     public long clientBuffersMax() {
-        return ClientBudget.Limits.buffersMaxGivenData(keyspace.maxmemoryBytes());
+        return ClientBudget.Limits.buffersMaxGivenData(keyspaceConfig.maxmemoryBytes());
     }
 
     @Override
@@ -122,19 +122,19 @@ public final class ConfiguredLimits implements ServerLimits {
     }
 
     @Override
-    public @Nullable User certifiedUser(String name) {
+    public @Nullable User findCertificateUser(String name) {
         var user = users.find(Users.toLatin1(name));
         return user != null && user.isEnabled() ? user : null;
     }
 
     /// Protected mode, as in Redis: it does not apply if the operator has configured bind addresses or a password.
     @Override
-    public boolean onlyLoopback() {
-        return server.isProtectedMode() && users.defaultUser().needsNoPassword() && server.hasDefaultBind();
+    public boolean acceptsOnlyLoopback() {
+        return serverConfig.isProtectedMode() && users.defaultUser().needsNoPassword() && serverConfig.hasDefaultBind();
     }
 
     /// `client-output-buffer-limit pubsub`, the hard limit; 0 is none.
     public long subscriberBytesMax() {
-        return server.outputLimits().pubsub().hardBytes();
+        return serverConfig.outputLimits().pubsub().hardBytes();
     }
 }

@@ -146,7 +146,9 @@ public final class ConnectionCommands implements Family {
     /// Replies with a map about the server, in the requested protocol.
     void hello(Call call) {
         var session = call.session();
-        int protocol = call.count() > 1 ? protocol(call.at(1)) : call.reply().protocol();
+        int protocol = call.count() > 1
+                ? parseProtocolVersion(call.at(1))
+                : call.reply().protocol();
         Slice name = null;
         int userAt = 0;
         var options = call.optionsFrom(2);
@@ -176,7 +178,7 @@ public final class ConnectionCommands implements Family {
         replyHelloInfo(call, helloInfo.role());
     }
 
-    private static int protocol(Slice version) {
+    private static int parseProtocolVersion(Slice version) {
         if (!version.isLong()) {
             throw CommandException.error("Protocol version is not an integer or out of range");
         }

@@ -18,22 +18,22 @@ final class DeferredReplies {
     /// The limit for the long replies of one turn. Further ones are sent at once.
     private static final int LONG_REPLIES_BYTES_MAX = 1 << 20;
 
-    private static final ThreadLocal<DeferredReplies> OF_LOOP = ThreadLocal.withInitial(DeferredReplies::new);
+    private static final ThreadLocal<DeferredReplies> PER_EVENT_LOOP = ThreadLocal.withInitial(DeferredReplies::new);
 
-    private final List<ClientConnection> waiting = new ArrayList<>();
+    private final List<ClientConnection> waitingConnections = new ArrayList<>();
     private final List<ReusedBuffer> buffers = new ArrayList<>();
-    private final Runnable sendAll = this::sendAll;
+    private final Runnable sendAllTask = this::sendAll;
     private int longRepliesBytes;
 
     private DeferredReplies() {}
 
     static DeferredReplies ofCurrentLoop() {
-        return OF_LOOP.get();
+        return PER_EVENT_LOOP.get();
     }
 
     /// Returns an empty buffer for replies, which the caller must release.
     ByteBuf lendBuffer(ByteBufAllocator allocator) {
-        int index = Math.min(waiting.size(), BUFFERS_MAX - 1);
+        int index = Math.min(waitingConnections.size(), BUFFERS_MAX - 1);
         while (buffers.size() <= index) {
             buffers.add(new ReusedBuffer(RespWriter.INITIAL_BYTES, REUSED_BYTES_MAX));
         }
@@ -41,7 +41,7 @@ final class DeferredReplies {
     }
 
     /// Returns false if a buffer with long replies must not wait, because too many are waiting already.
-    boolean tryReserve(int capacity) {
+    boolean tryReserveLongReply(int capacity) {
         if (capacity > LONG_REPLIES_BYTES_MAX - longRepliesBytes) {
             return false;
         }
@@ -50,17 +50,17 @@ final class DeferredReplies {
     }
 
     void add(ClientConnection connection, SingleThreadEventLoop loop) {
-        if (waiting.isEmpty()) {
-            loop.executeAfterEventLoopIteration(sendAll);
+        if (waitingConnections.isEmpty()) {
+            loop.executeAfterEventLoopIteration(sendAllTask);
         }
-        waiting.add(connection);
+        waitingConnections.add(connection);
     }
 
     private void sendAll() {
-        for (int i = 0; i < waiting.size(); i++) {
-            waiting.get(i).flushDeferred();
+        for (int i = 0; i < waitingConnections.size(); i++) {
+            waitingConnections.get(i).flushDeferred();
         }
-        waiting.clear();
+        waitingConnections.clear();
         longRepliesBytes = 0;
     }
 }

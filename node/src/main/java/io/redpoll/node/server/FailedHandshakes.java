@@ -14,34 +14,34 @@ final class FailedHandshakes {
     private static final Logger LOG = Logger.getLogger(FailedHandshakes.class.getName());
 
     /// Error messages of BoringSSL and the JDK, with their meanings.
-    private static final Map<String, String> MEANINGS = new LinkedHashMap<>();
+    private static final Map<String, String> REASONS_BY_TLS_ERROR = new LinkedHashMap<>();
 
     static {
-        MEANINGS.put("WRONG_VERSION_NUMBER", "the client does not speak TLS");
-        MEANINGS.put("HTTP_REQUEST", "the client does not speak TLS");
-        MEANINGS.put("not an SSL/TLS record", "the client does not speak TLS");
-        MEANINGS.put("PEER_DID_NOT_RETURN_A_CERTIFICATE", "the client has no certificate");
-        MEANINGS.put("Empty client certificate chain", "the client has no certificate");
-        MEANINGS.put("UNSUPPORTED_PROTOCOL", "the client offers no version of tls-protocols");
-        MEANINGS.put("NO_SHARED_CIPHER", "the client offers no cipher of tls-ciphers");
-        MEANINGS.put("UNKNOWN_CA", "the client does not trust the server's certificate");
-        MEANINGS.put("CERTIFICATE_UNKNOWN", "the client does not trust the server's certificate");
-        MEANINGS.put("BAD_CERTIFICATE", "the client does not trust the server's certificate");
+        REASONS_BY_TLS_ERROR.put("WRONG_VERSION_NUMBER", "the client does not speak TLS");
+        REASONS_BY_TLS_ERROR.put("HTTP_REQUEST", "the client does not speak TLS");
+        REASONS_BY_TLS_ERROR.put("not an SSL/TLS record", "the client does not speak TLS");
+        REASONS_BY_TLS_ERROR.put("PEER_DID_NOT_RETURN_A_CERTIFICATE", "the client has no certificate");
+        REASONS_BY_TLS_ERROR.put("Empty client certificate chain", "the client has no certificate");
+        REASONS_BY_TLS_ERROR.put("UNSUPPORTED_PROTOCOL", "the client offers no version of tls-protocols");
+        REASONS_BY_TLS_ERROR.put("NO_SHARED_CIPHER", "the client offers no cipher of tls-ciphers");
+        REASONS_BY_TLS_ERROR.put("UNKNOWN_CA", "the client does not trust the server's certificate");
+        REASONS_BY_TLS_ERROR.put("CERTIFICATE_UNKNOWN", "the client does not trust the server's certificate");
+        REASONS_BY_TLS_ERROR.put("BAD_CERTIFICATE", "the client does not trust the server's certificate");
     }
 
-    private final RefusalLog refusals = new RefusalLog();
+    private final RefusalLog refusalLog = new RefusalLog();
 
     void log(InetAddress address, Throwable failure) {
-        var cause = innermost(failure);
+        var cause = rootCause(failure);
         if (cause instanceof ClosedChannelException) {
             // load balancers do that as a health check
             LOG.log(Level.FINE, "{0} disconnected during the TLS handshake", address);
         } else {
-            refusals.recordRefusal(address.getHostAddress(), "the TLS handshake failed: " + reason(cause));
+            refusalLog.recordRefusal(address.getHostAddress(), "the TLS handshake failed: " + reason(cause));
         }
     }
 
-    private static Throwable innermost(Throwable failure) {
+    private static Throwable rootCause(Throwable failure) {
         var cause = failure;
         while (cause.getCause() != null) {
             cause = cause.getCause();
@@ -51,7 +51,7 @@ final class FailedHandshakes {
 
     private static String reason(Throwable cause) {
         var message = String.valueOf(cause.getMessage());
-        for (var meaning : MEANINGS.entrySet()) {
+        for (var meaning : REASONS_BY_TLS_ERROR.entrySet()) {
             if (message.contains(meaning.getKey())) {
                 return meaning.getValue();
             }

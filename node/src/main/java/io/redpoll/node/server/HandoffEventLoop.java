@@ -26,7 +26,7 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
     private static final long TASKS_NS_MAX = TimeUnit.MILLISECONDS.toNanos(10);
 
     /// Its thread starts at the first handoff, and is kept because it has buffers of its own.
-    private final ExecutorService standby = Executors.newSingleThreadExecutor(
+    private final ExecutorService standbyExecutor = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("loop-standby").daemon().factory());
 
     private final Semaphore loopReturned = new Semaphore(0);
@@ -41,12 +41,12 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
     }
 
     /// @param count the number of event loops; 0 for two per processor
-    static EventLoopGroup group(int count, ThreadFactory threads, IoHandlerFactory transport) {
+    static EventLoopGroup newGroup(int count, ThreadFactory threads, IoHandlerFactory transport) {
         return new MultiThreadIoEventLoopGroup(count, threads, transport) {
             @Override
             protected IoEventLoop newChild(Executor executor, IoHandlerFactory factory, Object... unused) {
                 var loop = new HandoffEventLoop(this, executor, factory);
-                loop.terminationFuture().addListener(_ -> loop.standby.shutdown());
+                loop.terminationFuture().addListener(_ -> loop.standbyExecutor.shutdown());
                 return loop;
             }
         };
@@ -61,11 +61,11 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
         return !isHandedOff && !isShuttingDown();
     }
 
-    /// Lets the standby thread run the loop. The calling task must call [#takeBack()] before it ends.
-    void handOff() {
+    /// Lets the standby thread run the loop. The calling task must call [#takeBackFromStandby()] before it ends.
+    void handOffToStandby() {
         assert inEventLoop() && !isHandedOff;
         isHandedOff = true;
-        standby.execute(this::runOnStandby);
+        standbyExecutor.execute(this::runOnStandby);
     }
 
     private void runOnStandby() {
@@ -82,7 +82,7 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
     }
 
     /// Waits until the standby thread has ended its turn. The caller must hold no lock.
-    void takeBack() {
+    void takeBackFromStandby() {
         execute(() -> isReturnRequested = true);
         loopReturned.acquireUninterruptibly();
         isHandedOff = false;

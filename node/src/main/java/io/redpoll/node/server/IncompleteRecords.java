@@ -12,32 +12,32 @@ final class IncompleteRecords extends ChannelInboundHandlerAdapter {
     /// The last two bytes of a record's header are the length of the rest (RFC 8446, section 5.1).
     private static final int HEADER_BYTES = 5;
 
-    private final Consumer<Channel> listener;
-    private int headerBytes;
-    private int length;
+    private final Consumer<Channel> onIncompleteRecord;
+    private int headerBytesRead;
+    private int recordLength;
     private int missingBytes;
 
-    /// @param listener called on the event loop, after the complete records of the read were handled
-    IncompleteRecords(Consumer<Channel> listener) {
-        this.listener = listener;
+    /// @param onIncompleteRecord called on the event loop, after the complete records of the read were handled
+    IncompleteRecords(Consumer<Channel> onIncompleteRecord) {
+        this.onIncompleteRecord = onIncompleteRecord;
     }
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object received) {
-        scan((ByteBuf) received);
+        scanRecordHeaders((ByteBuf) received);
         context.fireChannelRead(received);
         if (missingBytes > 0 && context.channel().isOpen()) {
-            listener.accept(context.channel());
+            onIncompleteRecord.accept(context.channel());
         }
     }
 
-    private void scan(ByteBuf received) {
+    private void scanRecordHeaders(ByteBuf received) {
         int at = received.readerIndex() + missingBytes;
         while (at < received.writerIndex()) {
-            length = ((length << Byte.SIZE) | received.getUnsignedByte(at++)) & 0xffff;
-            if (++headerBytes == HEADER_BYTES) {
-                headerBytes = 0;
-                at += length;
+            recordLength = ((recordLength << Byte.SIZE) | received.getUnsignedByte(at++)) & 0xffff;
+            if (++headerBytesRead == HEADER_BYTES) {
+                headerBytesRead = 0;
+                at += recordLength;
             }
         }
         missingBytes = at - received.writerIndex();

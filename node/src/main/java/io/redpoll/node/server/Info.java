@@ -34,7 +34,7 @@ public final class Info {
     }
 
     /// The lines of `INFO everything`.
-    public Stream<String> everything() {
+    public Stream<String> linesOfAllSections() {
         var lines = Stream.<String>builder();
         write(Set.of("everything"), lines);
         return lines.build();

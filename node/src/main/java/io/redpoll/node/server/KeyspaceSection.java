@@ -22,12 +22,12 @@ public final class KeyspaceSection implements InfoSection {
         for (int db = 0; db < keyspace.databaseCount(); db++) {
             long keys = keyspace.size(db);
             if (keys > 0) {
-                long keysWithExpiry = keyspace.fieldExpiryHashCount(db);
+                long hashesWithFieldExpiry = keyspace.fieldExpiryHashCount(db);
                 // Old monitoring tools do not understand the last field, which Redis has since 7.4.
                 to.line(
                         "db" + db,
                         "keys=" + keys + ",expires=" + keyspace.volatileKeyCount(db) + ",avg_ttl=0"
-                                + (keysWithExpiry > 0 ? ",subexpiry=" + keysWithExpiry : ""));
+                                + (hashesWithFieldExpiry > 0 ? ",subexpiry=" + hashesWithFieldExpiry : ""));
             }
         }
     }

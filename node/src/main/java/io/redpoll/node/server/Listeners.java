@@ -82,37 +82,37 @@ final class Listeners implements AutoCloseable {
 
     private final EventLoopGroup acceptor;
     private final EventLoopGroup loops;
-    private final AcceptedSockets sockets;
+    private final AcceptedSockets acceptedSockets;
     private final String portDirective;
-    private final Consumer<Channel> accept;
-    private List<Channel> listening = new ArrayList<>();
+    private final Consumer<Channel> onAccept;
+    private List<Channel> serverChannels = new ArrayList<>();
     private Binding binding = new Binding(List.of(), 0);
-    private String unixSocket = "";
-    private boolean isRetrying;
+    private String unixSocketPath = "";
+    private boolean isBindRetryScheduled;
 
     /// @param acceptor the event loop that accepts connections
     /// @param loops the event loops that serve the accepted connections
     /// @param portDirective the name of the directive that sets the port
-    /// @param accept called for each new connection, on its event loop
+    /// @param onAccept called for each new connection, on its event loop
     Listeners(
             EventLoopGroup acceptor,
             EventLoopGroup loops,
-            AcceptedSockets sockets,
+            AcceptedSockets acceptedSockets,
             String portDirective,
-            Consumer<Channel> accept) {
+            Consumer<Channel> onAccept) {
         this.acceptor = acceptor;
         this.loops = loops;
-        this.sockets = sockets;
+        this.acceptedSockets = acceptedSockets;
         this.portDirective = portDirective;
-        this.accept = accept;
+        this.onAccept = onAccept;
     }
 
     /// Begins to accept clients.
     ///
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
-    synchronized void listen(Binding at, int backlog) throws IOException {
-        binding = at;
-        listening.addAll(bindAll(at, backlog));
+    synchronized void listen(Binding newBinding, int backlog) throws IOException {
+        binding = newBinding;
+        serverChannels.addAll(bindAll(newBinding, backlog));
     }
 
     /// Begins to accept clients at a Unix socket.
@@ -120,8 +120,8 @@ final class Listeners implements AutoCloseable {
     /// @param mode its permissions; 0 for the default
     /// @throws IOException if the socket cannot be created
     synchronized void listenUnix(String path, int mode, String group, int backlog) throws IOException {
-        unixSocket = path;
-        listening.add(bindUnix(Path.of(path), mode, group, backlog));
+        unixSocketPath = path;
+        serverChannels.add(bindUnix(Path.of(path), mode, group, backlog));
     }
 
     /// The configured addresses and port.
@@ -130,38 +130,39 @@ final class Listeners implements AutoCloseable {
     }
 
     synchronized boolean isListening() {
-        return !listening.isEmpty();
+        return !serverChannels.isEmpty();
     }
 
     /// Changes the port or the addresses. Connected clients stay connected.
     ///
     /// @throws ConfigException if the new ones cannot be bound; the old ones then remain in use
-    synchronized void move(Binding to, int backlog) throws ConfigException {
-        if (to.equals(binding)) {
+    synchronized void move(Binding newBinding, int backlog) throws ConfigException {
+        if (newBinding.equals(binding)) {
             return;
         }
-        if (to.addresses().size() > Math.max(ADDRESSES_MAX, binding.addresses().size())) {
+        if (newBinding.addresses().size()
+                > Math.max(ADDRESSES_MAX, binding.addresses().size())) {
             throw new ConfigException("bind", "Too many bind addresses specified.");
         }
-        var former = listening.stream()
+        var former = serverChannels.stream()
                 .filter(channel -> channel.localAddress() instanceof InetSocketAddress)
                 .toList();
-        boolean samePort = to.port() == binding.port();
+        boolean samePort = newBinding.port() == binding.port();
         if (samePort) {
             // The old sockets are closed first, because a specific address and the wildcard address cannot be bound to
             // the same port at the same time.
             former.forEach(channel -> channel.close().awaitUninterruptibly());
-            listening.removeAll(former);
+            serverChannels.removeAll(former);
         }
         try {
-            var added = bindAll(to, backlog);
+            var added = bindAll(newBinding, backlog);
             former.forEach(channel -> channel.close().awaitUninterruptibly());
-            listening.removeAll(former);
-            listening.addAll(added);
-            binding = to;
+            serverChannels.removeAll(former);
+            serverChannels.addAll(added);
+            binding = newBinding;
         } catch (IOException e) {
             if (samePort) {
-                listenAgain(backlog);
+                restoreFormerBinding(backlog);
             }
             LOG.log(Level.WARNING, "Cannot listen on the new address or port, the old one stays: {0}", e.getMessage());
             throw samePort
@@ -170,48 +171,48 @@ final class Listeners implements AutoCloseable {
         }
     }
 
-    private void listenAgain(int backlog) throws ConfigException {
+    private void restoreFormerBinding(int backlog) throws ConfigException {
         try {
-            listening.addAll(bindAll(binding, backlog));
+            serverChannels.addAll(bindAll(binding, backlog));
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "Cannot listen on the former address, retrying every second: {0}", e.getMessage());
-            retryLater(backlog);
+            scheduleBindRetry(backlog);
             throw new ConfigException("Failed to bind to the former addresses: " + e.getMessage());
         }
     }
 
-    private void retryLater(int backlog) {
-        if (!isRetrying) {
-            isRetrying = true;
-            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> retry(backlog));
+    private void scheduleBindRetry(int backlog) {
+        if (!isBindRetryScheduled) {
+            isBindRetryScheduled = true;
+            CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS).execute(() -> retryBind(backlog));
         }
     }
 
     /// Takes the port back from another process that has bound it during a [#move(Binding, int)].
-    private synchronized void retry(int backlog) {
-        boolean isNeeded = isRetrying && port() == 0;
-        isRetrying = false;
+    private synchronized void retryBind(int backlog) {
+        boolean isNeeded = isBindRetryScheduled && port() == 0;
+        isBindRetryScheduled = false;
         try {
             if (isNeeded) {
-                listening.addAll(bindAll(binding, backlog));
+                serverChannels.addAll(bindAll(binding, backlog));
             }
         } catch (IOException stillInUse) {
-            retryLater(backlog);
+            scheduleBindRetry(backlog);
         }
     }
 
     /// Binds all addresses, or none.
-    private List<Channel> bindAll(Binding at, int backlog) throws IOException {
-        if (at.port() == 0) {
+    private List<Channel> bindAll(Binding target, int backlog) throws IOException {
+        if (target.port() == 0) {
             return new ArrayList<>();
         }
         // As in Redis, IPv6 addresses are skipped on a system without IPv6. Without epoll, the socket for all IPv4
         // addresses serves IPv6 as well, so a second one would conflict.
         boolean skipsIpv6 = Epoll.isAvailable()
                 ? !Socket.isIPv6Preferred()
-                : at.addresses().contains("*") || at.addresses().contains("0.0.0.0");
+                : target.addresses().contains("*") || target.addresses().contains("0.0.0.0");
         // An optional address must not take the port from a required one.
-        var requiredFirst = at.addresses().stream()
+        var requiredFirst = target.addresses().stream()
                 .sorted(Comparator.comparing(address -> address.startsWith("-")))
                 .toList();
         var bound = new ArrayList<Channel>();
@@ -223,7 +224,7 @@ final class Listeners implements AutoCloseable {
                     continue;
                 }
                 try {
-                    bound.add(bindTcp(WILDCARDS.getOrDefault(host, host), at.port(), backlog));
+                    bound.add(bindTcp(WILDCARDS.getOrDefault(host, host), target.port(), backlog));
                 } catch (IOException e) {
                     if (!isOptional) {
                         throw e;
@@ -239,7 +240,7 @@ final class Listeners implements AutoCloseable {
 
     private Channel bindTcp(String host, int tcpPort, int backlog) throws IOException {
         var address = new InetSocketAddress(host, tcpPort);
-        var bootstrap = bootstrap(backlog, this::acceptTcp)
+        var bootstrap = newBootstrap(backlog, this::acceptTcp)
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true);
         if (!Epoll.isAvailable()) {
@@ -255,7 +256,7 @@ final class Listeners implements AutoCloseable {
 
     private void acceptTcp(Channel channel) {
         TcpSocketBudget.PROCESS.admit(channel);
-        accept.accept(channel);
+        onAccept.accept(channel);
     }
 
     private Channel bindUnix(Path path, int mode, String group, int backlog) throws IOException {
@@ -263,8 +264,8 @@ final class Listeners implements AutoCloseable {
             throw new IOException("unixsocket needs Linux");
         }
         Files.deleteIfExists(path);
-        Consumer<Channel> serve = MemoryCeiling.LIMIT_BYTES == 0 ? accept : this::acceptWithinBudget;
-        var bootstrap = bootstrap(backlog, serve).channel(EpollServerDomainSocketChannel.class);
+        Consumer<Channel> serve = MemoryCeiling.LIMIT_BYTES == 0 ? onAccept : this::acceptWithinBudget;
+        var bootstrap = newBootstrap(backlog, serve).channel(EpollServerDomainSocketChannel.class);
         var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
                 ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)
                 : bindThroughLink(bootstrap, path);
@@ -280,9 +281,9 @@ final class Listeners implements AutoCloseable {
 
     /// An event loop would have to close the descriptors that a client sends, and that can block for as long as the
     /// client likes. Accepted sockets inherit the option.
-    private static void refuseDescriptors(Channel listening) {
+    private static void refuseDescriptors(Channel serverChannel) {
         try {
-            listening.config().setOption(ACCEPTS_DESCRIPTORS, 0);
+            serverChannel.config().setOption(ACCEPTS_DESCRIPTORS, 0);
         } catch (ChannelException unknownOption) {
             LOG.log(Level.FINE, "Only Linux 6.16 and later can refuse descriptors on a Unix socket", unknownOption);
         }
@@ -290,9 +291,9 @@ final class Listeners implements AutoCloseable {
 
     private void acceptWithinBudget(Channel channel) {
         if (UnixSocketBudget.PROCESS.tryAdmit((UnixChannel) channel)) {
-            accept.accept(channel);
+            onAccept.accept(channel);
         } else {
-            sockets.countRefusal();
+            acceptedSockets.countRefusal();
             channel.close();
         }
     }
@@ -332,33 +333,36 @@ final class Listeners implements AutoCloseable {
         return permissions;
     }
 
-    private ServerBootstrap bootstrap(int backlog, Consumer<Channel> serve) {
+    private ServerBootstrap newBootstrap(int backlog, Consumer<Channel> serve) {
         return new ServerBootstrap()
                 .group(acceptor, loops)
                 .option(ChannelOption.SO_BACKLOG, backlog)
-                .handler(sockets)
+                .handler(acceptedSockets)
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        sockets.registered(channel);
+                        acceptedSockets.onRegistered(channel);
                         channel.config().setRecvByteBufAllocator(new LoopReadBuffer());
                         serve.accept(channel);
                     }
                 });
     }
 
-    private static Channel bind(ServerBootstrap bootstrap, SocketAddress address, String what) throws IOException {
+    private static Channel bind(ServerBootstrap bootstrap, SocketAddress address, String description)
+            throws IOException {
         var bound = bootstrap.bind(address).awaitUninterruptibly();
         if (!bound.isSuccess()) {
             throw new IOException(
-                    "Could not create server " + what + ": " + bound.cause().getMessage(), bound.cause());
+                    "Could not create server " + description + ": "
+                            + bound.cause().getMessage(),
+                    bound.cause());
         }
         return bound.channel();
     }
 
     /// The TCP port; 0 if there is none.
     synchronized int port() {
-        for (var channel : listening) {
+        for (var channel : serverChannels) {
             if (channel.localAddress() instanceof InetSocketAddress inet) {
                 return inet.getPort();
             }
@@ -369,26 +373,26 @@ final class Listeners implements AutoCloseable {
     /// Adds a line for the port and one for the Unix socket, if there are any, in the format of INFO.
     ///
     /// @param type `tcp` or `tls`
-    synchronized void describe(String type, List<String> into) {
+    synchronized void addInfoLines(String type, List<String> into) {
         int port = port();
         if (port != 0) {
             into.add("name=" + type + ",bind=" + String.join(",bind=", binding.addresses) + ",port=" + port);
         }
-        if (!unixSocket.isEmpty()) {
-            into.add("name=unix,bind=" + unixSocket);
+        if (!unixSocketPath.isEmpty()) {
+            into.add("name=unix,bind=" + unixSocketPath);
         }
     }
 
     /// Stops accepting connections. Open connections stay.
     @Override
     public synchronized void close() {
-        isRetrying = false;
-        for (var channel : listening) {
+        isBindRetryScheduled = false;
+        for (var channel : serverChannels) {
             channel.close().awaitUninterruptibly();
         }
-        listening = new ArrayList<>();
-        if (!unixSocket.isEmpty()) {
-            Path.of(unixSocket).toFile().delete();
+        serverChannels = new ArrayList<>();
+        if (!unixSocketPath.isEmpty()) {
+            Path.of(unixSocketPath).toFile().delete();
         }
     }
 }

@@ -10,22 +10,22 @@ import io.redpoll.platform.process.MemoryCeiling;
 /// Lets all connections of an event loop share one read buffer: the requests of each read are run before the next read
 /// begins, and incomplete ones are copied. Allocating 64 KiB for each read would take longer than running a command.
 ///
-/// Each read event reads once, up to [#BYTES]. If a client has sent more, the rest is read after the other clients were
-/// served. A client that sends large arguments gets a larger buffer, so that most of them need no copy. One object
-/// for each connection.
+/// Each read event reads once, up to [#BUFFER_BYTES]. If a client has sent more, the rest is read after the other
+/// clients were served. A client that sends large arguments gets a larger buffer, so that most of them need no copy.
+/// One object for each connection.
 ///
 /// After a client has closed its half of the connection, epoll's channel would read all that the kernel has, whatever
 /// `autoRead` says. So a second read of an event gets an empty buffer, and looks like one that would block.
 final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
-    static final int BYTES = 64 * 1024;
+    static final int BUFFER_BYTES = 64 * 1024;
 
-    private static final int LARGE_BYTES = 512 * 1024;
-    private static final ThreadLocal<ReusedBuffer> OF_LOOP =
-            ThreadLocal.withInitial(() -> new ReusedBuffer(BYTES, BYTES));
-    private static final ThreadLocal<ReusedBuffer> LARGE_OF_LOOP =
-            ThreadLocal.withInitial(() -> new ReusedBuffer(LARGE_BYTES, LARGE_BYTES));
+    private static final int LARGE_BUFFER_BYTES = 512 * 1024;
+    private static final ThreadLocal<ReusedBuffer> LOOP_BUFFER =
+            ThreadLocal.withInitial(() -> new ReusedBuffer(BUFFER_BYTES, BUFFER_BYTES));
+    private static final ThreadLocal<ReusedBuffer> LARGE_LOOP_BUFFER =
+            ThreadLocal.withInitial(() -> new ReusedBuffer(LARGE_BUFFER_BYTES, LARGE_BUFFER_BYTES));
 
-    private boolean isLarge;
+    private boolean usesLargeBuffer;
     private boolean hasPeerClosed;
 
     LoopReadBuffer() {
@@ -36,8 +36,8 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
     ///
     /// @param readBytes the size of the last read
     /// @param argumentBytes the length of the argument that is incomplete after it; negative if there is none
-    void adapt(int readBytes, int argumentBytes) {
-        isLarge = argumentBytes > BYTES / 2 || (isLarge && readBytes > BYTES / 2);
+    void chooseNextBuffer(int readBytes, int argumentBytes) {
+        usesLargeBuffer = argumentBytes > BUFFER_BYTES / 2 || (usesLargeBuffer && readBytes > BUFFER_BYTES / 2);
     }
 
     /// Whether the client is known to have closed its half of the connection, although its last bytes may be unread.
@@ -59,7 +59,7 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
 
             @Override
             public int guess() {
-                return isLarge ? LARGE_BYTES : BYTES;
+                return usesLargeBuffer ? LARGE_BUFFER_BYTES : BUFFER_BYTES;
             }
 
             @Override
@@ -69,7 +69,7 @@ final class LoopReadBuffer extends DefaultMaxMessagesRecvByteBufAllocator {
                     return Unpooled.EMPTY_BUFFER;
                 }
                 MemoryCeiling.measureIfDue();
-                return (isLarge ? LARGE_OF_LOOP : OF_LOOP).get().lend(allocator);
+                return (usesLargeBuffer ? LARGE_LOOP_BUFFER : LOOP_BUFFER).get().lend(allocator);
             }
 
             /// Netty reports a read into an empty buffer as the end of the input.

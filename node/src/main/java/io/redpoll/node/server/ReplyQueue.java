@@ -18,7 +18,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
 
     /// A buffer of at least this size is sent in pieces. It is freed on another thread, because the operating system is
     /// slow to release so many pages.
-    private static final int LARGE_BYTES = 1024 * 1024;
+    private static final int LARGE_BUFFER_BYTES_MIN = 1024 * 1024;
 
     /// If the other thread is this far behind, the event loop frees the buffer itself.
     private static final long UNFREED_BYTES_MAX = 4 << 20;
@@ -41,20 +41,20 @@ final class ReplyQueue implements ReplyGate.Waiter {
 
     private final Channel channel;
     private final EventLoop loop;
-    private final SocketWriter socket;
+    private final SocketWriter socketWriter;
     private final Runnable onSent;
-    private final Queue<Reply> waiting = new ArrayDeque<>();
+    private final Queue<Reply> waitingReplies = new ArrayDeque<>();
 
     /// The size of the buffers in `waiting`. Changed by the event loop only.
     private final AtomicLong waitingBytes = new AtomicLong();
 
     /// The rest of the large buffers: their unused and their sent parts. Changed by the event loop only.
-    private final AtomicLong spareBytes = new AtomicLong();
+    private final AtomicLong largeBufferSlackBytes = new AtomicLong();
 
     private boolean isSendingPiece;
 
     /// The condition with which this queue is registered as the waiter; null if there is none.
-    private ReplyGate.@Nullable Condition awaited;
+    private ReplyGate.@Nullable Condition awaitedCondition;
 
     private boolean isClosed;
 
@@ -62,17 +62,19 @@ final class ReplyQueue implements ReplyGate.Waiter {
     ReplyQueue(Channel channel, Runnable onSent) {
         this.channel = channel;
         this.loop = channel.eventLoop();
-        this.socket = new SocketWriter(channel);
+        this.socketWriter = new SocketWriter(channel);
         this.onSent = onSent;
     }
 
     boolean isEmpty() {
-        return waiting.isEmpty();
+        return waitingReplies.isEmpty();
     }
 
     /// Whether the client reads fast enough for more replies.
-    boolean acceptsMore() {
-        return waitingBytes.get() < WAITING_BYTES_MAX && waiting.size() < WAITING_REPLIES_MAX && channel.isWritable();
+    boolean acceptsMoreReplies() {
+        return waitingBytes.get() < WAITING_BYTES_MAX
+                && waitingReplies.size() < WAITING_REPLIES_MAX
+                && channel.isWritable();
     }
 
     /// Bytes of replies that are held back or not yet passed to the socket. From any thread.
@@ -81,8 +83,8 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     /// The memory of all buffers with unsent replies, also of those in Netty's queue. From any thread.
-    long capacity() {
-        return waitingBytes.get() + spareBytes.get() + socket.capacity();
+    long bufferCapacityBytes() {
+        return waitingBytes.get() + largeBufferSlackBytes.get() + socketWriter.queuedCapacityBytes();
     }
 
     /// Sends a reply after all earlier ones.
@@ -95,20 +97,20 @@ final class ReplyQueue implements ReplyGate.Waiter {
             bytes.release();
             return;
         }
-        if (condition == null && waiting.isEmpty() && !isLarge(bytes)) {
-            socket.write(bytes);
+        if (condition == null && waitingReplies.isEmpty() && !isLarge(bytes)) {
+            socketWriter.write(bytes);
             return;
         }
         waitingBytes.addAndGet(countedBytes(bytes));
         if (isLarge(bytes)) {
-            spareBytes.addAndGet(bytes.capacity() - countedBytes(bytes));
+            largeBufferSlackBytes.addAndGet(bytes.capacity() - countedBytes(bytes));
         }
-        waiting.add(new Reply(condition, bytes));
-        sendWaiting();
+        waitingReplies.add(new Reply(condition, bytes));
+        sendWaitingReplies();
     }
 
     private static boolean isLarge(ByteBuf bytes) {
-        return bytes.capacity() >= LARGE_BYTES;
+        return bytes.capacity() >= LARGE_BUFFER_BYTES_MIN;
     }
 
     /// The memory that a buffer counts for: its capacity or, if it is large, only the part that is not sent yet.
@@ -117,35 +119,37 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     private void continueSending() {
-        sendWaiting();
+        sendWaitingReplies();
         onSent.run();
     }
 
-    private void sendWaiting() {
+    private void sendWaitingReplies() {
         boolean hasSent = false;
-        for (var next = waiting.peek(); next != null && !isSendingPiece && next.isSendable(); next = waiting.peek()) {
+        for (var next = waitingReplies.peek();
+                next != null && !isSendingPiece && next.isSendable();
+                next = waitingReplies.peek()) {
             hasSent = true;
             if (isLarge(next.bytes())) {
                 sendPiece(next.bytes());
             } else {
-                waiting.remove();
+                waitingReplies.remove();
                 waitingBytes.addAndGet(-countedBytes(next.bytes()));
-                socket.enqueue(next.bytes());
+                socketWriter.enqueue(next.bytes());
             }
         }
         if (hasSent) {
             channel.flush();
         }
-        var held = waiting.peek();
-        if (held != null && held.condition() != null && !isSendingPiece && awaited == null) {
-            awaited = held.condition();
+        var held = waitingReplies.peek();
+        if (held != null && held.condition() != null && !isSendingPiece && awaitedCondition == null) {
+            awaitedCondition = held.condition();
             held.condition().notifyWhenMet(this);
         }
     }
 
     @Override
     public void conditionMet() {
-        loop.execute(this::release);
+        loop.execute(this::resumeAfterConditionMet);
     }
 
     @Override
@@ -153,8 +157,8 @@ final class ReplyQueue implements ReplyGate.Waiter {
         channel.close();
     }
 
-    private void release() {
-        awaited = null;
+    private void resumeAfterConditionMet() {
+        awaitedCondition = null;
         continueSending();
     }
 
@@ -163,19 +167,19 @@ final class ReplyQueue implements ReplyGate.Waiter {
         int length = Math.min(PIECE_BYTES, bytes.readableBytes());
         var piece = bytes.readRetainedSlice(length);
         waitingBytes.addAndGet(-length);
-        spareBytes.addAndGet(length);
+        largeBufferSlackBytes.addAndGet(length);
         isSendingPiece = true;
         boolean isLast = !bytes.isReadable();
         if (isLast) {
-            waiting.remove();
+            waitingReplies.remove();
         }
         channel.write(piece).addListener(done -> {
             isSendingPiece = false;
             if (isLast && !done.isSuccess()) {
                 bytes.release(); // the client may have been closed for this memory
             } else if (isLast) {
-                spareBytes.addAndGet(isClosed ? 0 : -bytes.capacity());
-                free(bytes);
+                largeBufferSlackBytes.addAndGet(isClosed ? 0 : -bytes.capacity());
+                releaseInBackground(bytes);
             }
             if (!isClosed) {
                 // Use schedule() instead of execute(), because the event loop runs all immediate tasks before it reads
@@ -185,15 +189,15 @@ final class ReplyQueue implements ReplyGate.Waiter {
         });
     }
 
-    private static void free(ByteBuf large) {
+    private static void releaseInBackground(ByteBuf largeBuffer) {
         if (UNFREED_BYTES.get() > UNFREED_BYTES_MAX) {
-            large.release();
+            largeBuffer.release();
             return;
         }
-        int capacity = large.capacity();
+        int capacity = largeBuffer.capacity();
         UNFREED_BYTES.addAndGet(capacity);
         Thread.startVirtualThread(() -> {
-            large.release();
+            largeBuffer.release();
             UNFREED_BYTES.addAndGet(-capacity);
         });
     }
@@ -201,12 +205,12 @@ final class ReplyQueue implements ReplyGate.Waiter {
     /// Called when the client has disconnected.
     void close() {
         isClosed = true;
-        if (awaited != null) {
-            awaited.cancel();
+        if (awaitedCondition != null) {
+            awaitedCondition.cancel();
         }
-        waiting.forEach(reply -> reply.bytes().release());
-        waiting.clear();
+        waitingReplies.forEach(reply -> reply.bytes().release());
+        waitingReplies.clear();
         waitingBytes.set(0);
-        spareBytes.set(0);
+        largeBufferSlackBytes.set(0);
     }
 }

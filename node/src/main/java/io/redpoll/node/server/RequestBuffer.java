@@ -11,18 +11,18 @@ import org.jspecify.annotations.Nullable;
 /// bytes, never with an announced length. Belongs to the client's event loop; other threads may read the sizes.
 final class RequestBuffer {
     /// If more bytes than this at the start of a buffer have been processed, the rest may move to a smaller buffer.
-    private static final int USED_BYTES_MAX = 64 * 1024;
+    private static final int CONSUMED_BYTES_MAX = 64 * 1024;
 
     private @Nullable ByteBuf buffer;
 
     /// Whether `buffer` is the event loop's, which the next read reuses.
-    private boolean isBorrowed;
+    private boolean isLoopReadBuffer;
 
     /// @param received belongs to this object from now on
     void add(ByteBuf received) {
         if (buffer == null) {
             buffer = received;
-            isBorrowed = true;
+            isLoopReadBuffer = true;
             return;
         }
         var grown = GrowingBuffers.makeRoom(buffer, received.readableBytes());
@@ -42,7 +42,7 @@ final class RequestBuffer {
         var kept = buffer;
         if (kept == null || !kept.isReadable()) {
             release();
-        } else if (isBorrowed
+        } else if (isLoopReadBuffer
                 || kept.readerIndex() > kept.capacity() / 2
                 || isWorthCopying(kept.readerIndex(), kept.readableBytes())) {
             var rest = GrowingBuffers.allocate(allocator, Math.max(256, kept.readableBytes()));
@@ -53,34 +53,36 @@ final class RequestBuffer {
     }
 
     /// A long pipeline would take quadratic time if its rest were copied after each few requests.
-    private static boolean isWorthCopying(long usedBytes, long restBytes) {
-        return usedBytes > Math.max(USED_BYTES_MAX, restBytes / 8);
+    private static boolean isWorthCopying(long consumedBytes, long restBytes) {
+        return consumedBytes > Math.max(CONSUMED_BYTES_MAX, restBytes / 8);
     }
 
     /// Shares the bytes between two addresses; null unless they are a large part of a large buffer. The slice keeps
     /// all of that buffer, and [#compact] does not reuse it.
     @Nullable
-    ByteBuf retain(long from, long to) {
+    ByteBuf retainSliceIfLarge(long startAddress, long endAddress) {
         var kept = buffer;
-        return kept == null || isBorrowed || to - from <= Math.max(USED_BYTES_MAX, kept.capacity() / 3)
+        return kept == null
+                        || isLoopReadBuffer
+                        || endAddress - startAddress <= Math.max(CONSUMED_BYTES_MAX, kept.capacity() / 3)
                 ? null
-                : kept.retainedSlice((int) (from - kept.memoryAddress()), (int) (to - from));
+                : kept.retainedSlice((int) (startAddress - kept.memoryAddress()), (int) (endAddress - startAddress));
     }
 
-    long bytes() {
+    long unprocessedBytes() {
         var kept = buffer;
         return kept == null ? 0 : kept.readableBytes();
     }
 
     long freeBytes() {
         var kept = buffer;
-        return kept == null || isBorrowed ? 0 : kept.writableBytes();
+        return kept == null || isLoopReadBuffer ? 0 : kept.writableBytes();
     }
 
     void release() {
         var kept = buffer;
         buffer = null;
-        isBorrowed = false;
+        isLoopReadBuffer = false;
         if (kept != null) {
             kept.release();
         }

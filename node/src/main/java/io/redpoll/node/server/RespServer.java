@@ -35,9 +35,9 @@ import java.util.function.Supplier;
 /// Each event loop gets a [Runner] of its own with its first connection. Uses native epoll if available, otherwise NIO.
 public final class RespServer implements AutoCloseable {
     /// Marks the connections of [#listenExternal(List, int, int, int)].
-    static final AttributeKey<Boolean> EXTERNAL = AttributeKey.valueOf("external");
+    static final AttributeKey<Boolean> IS_EXTERNAL_CLIENT = AttributeKey.valueOf("external");
 
-    private static final long DRAIN_SECONDS = 1;
+    private static final long DRAIN_TIMEOUT_SECONDS = 1;
     private static final int KEEPALIVE_PROBES = 3;
 
     /// Linux refuses a longer time.
@@ -45,11 +45,11 @@ public final class RespServer implements AutoCloseable {
 
     private final ServerLimits limits;
     private final Sessions sessions;
-    private final ReplyGate gate;
-    private final Supplier<Runner> runners;
+    private final ReplyGate replyGate;
+    private final Supplier<Runner> runnerFactory;
     private final EventLoopGroup loops;
-    private final Map<EventLoop, Runner> runnerOfLoop = new ConcurrentHashMap<>();
-    private final Map<EventLoop, ClosedConnections> closedOfLoop = new ConcurrentHashMap<>();
+    private final Map<EventLoop, Runner> runnerByLoop = new ConcurrentHashMap<>();
+    private final Map<EventLoop, ClosedConnections> closedConnectionsByLoop = new ConcurrentHashMap<>();
     private final Set<EventLoop> loopsWithQueuedRelease = ConcurrentHashMap.newKeySet();
     private final EventLoopGroup acceptor;
     private final Listeners listeners;
@@ -58,47 +58,48 @@ public final class RespServer implements AutoCloseable {
     private final Listeners externalTlsListeners;
 
     /// @param tls the TLS settings for clients of `tls-port`
-    /// @param watch monitors the event loops, including that of the listening sockets
+    /// @param loopWatch monitors the event loops, including that of the listening sockets
     public RespServer(
             ServerLimits limits,
             int loopCount,
             Sessions sessions,
-            ReplyGate gate,
+            ReplyGate replyGate,
             TlsContext tls,
-            Supplier<Runner> runners,
-            LoopWatch watch) {
+            Supplier<Runner> runnerFactory,
+            LoopWatch loopWatch) {
         this.limits = limits;
         this.sessions = sessions;
-        this.gate = gate;
-        this.runners = runners;
-        this.loops = HandoffEventLoop.group(
+        this.replyGate = replyGate;
+        this.runnerFactory = runnerFactory;
+        this.loops = HandoffEventLoop.newGroup(
                 loopCount,
                 Thread.ofPlatform().name("loop-", 0).factory(),
                 EventLoops.fastestTransport(() -> new BusyPolling(limits::busyPollUs, MonotonicClock.SYSTEM)));
         this.acceptor =
                 EventLoops.createGroup(1, Thread.ofPlatform().name("acceptor").factory());
-        var handshakes = new TlsHandshakes(tls, limits, sessions, MemoryCeiling.PROCESS, this::serve);
+        var handshakes = new TlsHandshakes(tls, limits, sessions, MemoryCeiling.PROCESS, this::serveClient);
         Consumer<Channel> plain = channel -> {
-            keepAlive(channel);
-            serve(channel, limits.defaultUser());
+            enableKeepAlive(channel);
+            serveClient(channel, limits.defaultUser());
         };
         Consumer<Channel> encrypted = channel -> {
-            keepAlive(channel);
-            handshakes.accept(channel);
+            enableKeepAlive(channel);
+            handshakes.startHandshake(channel);
         };
         var sockets = new AcceptedSockets(sessions::countRejection);
         this.listeners = new Listeners(acceptor, loops, sockets, "port", plain);
         this.tlsListeners = new Listeners(acceptor, loops, sockets, "tls-port", encrypted);
-        this.externalListeners = new Listeners(acceptor, loops, sockets, "cluster-external-port", external(plain));
+        this.externalListeners =
+                new Listeners(acceptor, loops, sockets, "cluster-external-port", withExternalMark(plain));
         this.externalTlsListeners =
-                new Listeners(acceptor, loops, sockets, "cluster-external-tls-port", external(encrypted));
+                new Listeners(acceptor, loops, sockets, "cluster-external-tls-port", withExternalMark(encrypted));
         new ClientLimitEnforcer(sessions, handshakes, acceptor).start();
-        watch.add(loops);
-        watch.add(acceptor);
+        loopWatch.add(loops);
+        loopWatch.add(acceptor);
     }
 
-    private static Consumer<Channel> external(Consumer<Channel> accept) {
-        return accept.andThen(channel -> channel.attr(EXTERNAL).set(true));
+    private static Consumer<Channel> withExternalMark(Consumer<Channel> accept) {
+        return accept.andThen(channel -> channel.attr(IS_EXTERNAL_CLIENT).set(true));
     }
 
     /// Begins to accept clients at every address of `bind`, with TLS and without, and at the Unix socket.
@@ -141,46 +142,46 @@ public final class RespServer implements AutoCloseable {
     /// Changes the port or the addresses. Connected clients stay connected.
     ///
     /// @throws ConfigException if the new ones cannot be bound; the old ones then remain in use
-    public void move(ServerConfig to) throws ConfigException {
+    public void move(ServerConfig config) throws ConfigException {
         var ports = new LinkedHashMap<Listeners, Integer>();
-        ports.put(listeners, to.port());
-        ports.put(tlsListeners, to.tlsPort());
+        ports.put(listeners, config.port());
+        ports.put(tlsListeners, config.tlsPort());
         for (var external : List.of(externalListeners, externalTlsListeners)) {
             if (external.binding().port() != 0) {
                 ports.put(external, external.binding().port());
             }
         }
         boolean needsTlsPort =
-                to.port() != 0 && to.port() == tlsListeners.binding().port();
-        move(needsTlsPort ? ports.reversed() : ports, to);
+                config.port() != 0 && config.port() == tlsListeners.binding().port();
+        move(needsTlsPort ? ports.reversed() : ports, config);
     }
 
     /// Moves all listeners to their new ports, or none. The order matters, because one may free a port that the
     /// next needs.
-    private static void move(SequencedMap<Listeners, Integer> ports, ServerConfig to) throws ConfigException {
+    private static void move(SequencedMap<Listeners, Integer> ports, ServerConfig config) throws ConfigException {
         if (ports.isEmpty()) {
             return;
         }
         var first = ports.pollFirstEntry();
         var before = first.getKey().binding();
-        first.getKey().move(new Listeners.Binding(to.bind(), first.getValue()), to.tcpBacklog());
+        first.getKey().move(new Listeners.Binding(config.bind(), first.getValue()), config.tcpBacklog());
         try {
-            move(ports, to);
+            move(ports, config);
         } catch (ConfigException e) {
-            first.getKey().move(before, to.tcpBacklog());
+            first.getKey().move(before, config.tcpBacklog());
             throw e;
         }
     }
 
     /// Refuses a CONFIG REWRITE unless the next start has the present addresses and ports, or those of this start.
     /// Only these are known to work. The command line, for instance, may combine its port with a new `bind`.
-    public void checkNextStart(ServerConfig next, ServerConfig started) throws ConfigException {
+    public void requireKnownBindings(ServerConfig rewrittenConfig, ServerConfig startupConfig) throws ConfigException {
         if (!isListening()) {
             throw ConfigRewrite.wouldNotStartError("it would listen nowhere");
         }
-        var bindings = bindingsOf(next);
+        var bindings = bindingsOf(rewrittenConfig);
         if (!bindings.equals(List.of(listeners.binding(), tlsListeners.binding()))
-                && !bindings.equals(bindingsOf(started))) {
+                && !bindings.equals(bindingsOf(startupConfig))) {
             throw new ConfigException("Rewriting config file: bind, port and tls-port have changed, and the next start"
                     + " would take only some of them from the file");
         }
@@ -204,10 +205,10 @@ public final class RespServer implements AutoCloseable {
     }
 
     /// The addresses for clients of the internal network, in the format of INFO: `name=tcp,bind=*,port=6379`.
-    public List<String> listeners() {
+    public List<String> listenerInfoLines() {
         var lines = new ArrayList<String>();
-        listeners.describe("tcp", lines);
-        tlsListeners.describe("tls", lines);
+        listeners.addInfoLines("tcp", lines);
+        tlsListeners.addInfoLines("tls", lines);
         return lines;
     }
 
@@ -224,7 +225,7 @@ public final class RespServer implements AutoCloseable {
 
     /// Makes each event loop free its cached memory soon.
     public void releaseAllCachedBlocks() {
-        runnerOfLoop.forEach((loop, runner) -> {
+        runnerByLoop.forEach((loop, runner) -> {
             if (loopsWithQueuedRelease.add(loop)) {
                 loop.execute(() -> {
                     loopsWithQueuedRelease.remove(loop);
@@ -234,22 +235,22 @@ public final class RespServer implements AutoCloseable {
         });
     }
 
-    private void serve(Channel channel, User user) {
-        var runner = runnerOfLoop.computeIfAbsent(channel.eventLoop(), loop -> runners.get());
-        var closed = closedOfLoop.computeIfAbsent(channel.eventLoop(), loop -> new ClosedConnections());
+    private void serveClient(Channel channel, User user) {
+        var runner = runnerByLoop.computeIfAbsent(channel.eventLoop(), loop -> runnerFactory.get());
+        var closed = closedConnectionsByLoop.computeIfAbsent(channel.eventLoop(), loop -> new ClosedConnections());
         channel.pipeline()
                 .addLast(new ClientConnection(
-                        channel, user, MonotonicClock.SYSTEM, limits, sessions, gate, runner, closed));
+                        channel, user, MonotonicClock.SYSTEM, limits, sessions, replyGate, runner, closed));
     }
 
-    private void keepAlive(Channel channel) {
+    private void enableKeepAlive(Channel channel) {
         if (channel instanceof EpollSocketChannel tcp) {
-            keepAlive(tcp.config(), Math.min(limits.keepaliveSeconds(), KEEPALIVE_SECONDS_MAX));
+            enableKeepAlive(tcp.config(), Math.min(limits.keepaliveSeconds(), KEEPALIVE_SECONDS_MAX));
         }
     }
 
     /// As in Redis: three probes, with a third of the time between them (anet.c, anetKeepAlive).
-    private static void keepAlive(EpollSocketChannelConfig socket, int seconds) {
+    private static void enableKeepAlive(EpollSocketChannelConfig socket, int seconds) {
         if (seconds > 0) {
             socket.setKeepAlive(true);
             socket.setTcpKeepIdle(seconds);
@@ -259,9 +260,9 @@ public final class RespServer implements AutoCloseable {
     }
 
     /// Returns when the event loops have completed all earlier tasks.
-    public void drain() {
+    public void awaitQueuedTasks() {
         for (var loop : loops) {
-            loop.submit(() -> {}).awaitUninterruptibly(DRAIN_SECONDS, TimeUnit.SECONDS);
+            loop.submit(() -> {}).awaitUninterruptibly(DRAIN_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.List;
 final class ReusedBuffer {
     /// Netty removes these variables when an event loop ends. A sentinel gets a new loop for each change of its
     /// group.
-    private static final FastThreadLocal<List<ReusedBuffer>> OF_LOOP = new FastThreadLocal<>() {
+    private static final FastThreadLocal<List<ReusedBuffer>> BUFFERS_OF_LOOP = new FastThreadLocal<>() {
         @Override
         protected List<ReusedBuffer> initialValue() {
             return new ArrayList<>();
@@ -32,7 +32,7 @@ final class ReusedBuffer {
     ReusedBuffer(int capacity, int capacityMax) {
         this.capacityMax = capacityMax;
         this.capacity = capacity;
-        OF_LOOP.get().add(this);
+        BUFFERS_OF_LOOP.get().add(this);
     }
 
     /// Returns an empty buffer, which the caller must release.

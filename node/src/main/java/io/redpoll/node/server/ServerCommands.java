@@ -91,7 +91,7 @@ public final class ServerCommands implements Family {
 
     /// Replies with OK. Both modes free memory in the background, after the reply.
     void flushdb(Call call) {
-        requireMode(call);
+        requireValidFlushMode(call);
         call.control().flush(call.session().db());
         call.reply().ok();
     }
@@ -105,12 +105,12 @@ public final class ServerCommands implements Family {
 
     /// Like [#flushdb(Call)].
     void flushall(Call call) {
-        requireMode(call);
+        requireValidFlushMode(call);
         call.control().flush(ALL_DATABASES);
         call.reply().ok();
     }
 
-    private static void requireMode(Call call) {
+    private static void requireValidFlushMode(Call call) {
         if (call.count() > 2
                 || (call.count() == 2 && !call.at(1).is("ASYNC") && !call.at(1).is("SYNC"))) {
             throw SYNTAX;

@@ -15,7 +15,7 @@ public interface ServerLimits extends ClientBudget.Limits {
         }
 
         @Override
-        public long idleSeconds() {
+        public long idleTimeoutSeconds() {
             return 0;
         }
 
@@ -25,7 +25,7 @@ public interface ServerLimits extends ClientBudget.Limits {
         }
 
         @Override
-        public long queryBytesMax() {
+        public long queryBufferBytesMax() {
             return 1L << 30;
         }
 
@@ -54,16 +54,16 @@ public interface ServerLimits extends ClientBudget.Limits {
     }
 
     /// `timeout`: seconds after which an idle client is disconnected; 0 means never.
-    long idleSeconds();
+    long idleTimeoutSeconds();
 
     /// `proto-max-bulk-len`.
     long argumentBytesMax();
 
     /// `client-query-buffer-limit`: bytes that were received but not processed yet.
-    long queryBytesMax();
+    long queryBufferBytesMax();
 
     /// Whether only clients on this machine are served: `protected-mode`, if nothing else protects the data.
-    default boolean onlyLoopback() {
+    default boolean acceptsOnlyLoopback() {
         return false;
     }
 
@@ -71,7 +71,7 @@ public interface ServerLimits extends ClientBudget.Limits {
     User defaultUser();
 
     /// The user that a trusted certificate names; null if there is none, or if it is disabled.
-    default @Nullable User certifiedUser(String name) {
+    default @Nullable User findCertificateUser(String name) {
         return null;
     }
 }

@@ -21,27 +21,27 @@ public final class ServerSection implements InfoSection {
     private final HelloInfo helloInfo;
     private final String runId = String.format("%040x", new BigInteger(160, new SecureRandom()));
     private final IntSupplier port;
-    private final Supplier<List<String>> listeners;
-    private final String supervised;
+    private final Supplier<List<String>> listenerInfoLines;
+    private final String supervisedMode;
     private final @Nullable Path configFile;
     private final long startedNs = System.nanoTime();
 
     /// @param port read at each use, because it is known only once the server listens
-    /// @param listeners where the server listens, see [RespServer#listeners()]
-    /// @param supervised the value of the `supervised` directive
+    /// @param listenerInfoLines where the server listens, see [RespServer#listenerInfoLines()]
+    /// @param supervisedMode the value of the `supervisedMode` directive
     /// @param configFile null if there is none
     public ServerSection(
             Clock clock,
             HelloInfo helloInfo,
             IntSupplier port,
-            Supplier<List<String>> listeners,
-            String supervised,
+            Supplier<List<String>> listenerInfoLines,
+            String supervisedMode,
             @Nullable Path configFile) {
         this.clock = clock;
         this.helloInfo = helloInfo;
         this.port = port;
-        this.listeners = listeners;
-        this.supervised = supervised;
+        this.listenerInfoLines = listenerInfoLines;
+        this.supervisedMode = supervisedMode;
         this.configFile = configFile;
     }
 
@@ -52,7 +52,7 @@ public final class ServerSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        long us = clock.nowUs();
+        long nowUs = clock.nowUs();
         long upSeconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedNs);
         var dialect = helloInfo.dialect();
         to.line("redis_version", dialect.redisVersion());
@@ -66,36 +66,39 @@ public final class ServerSection implements InfoSection {
                 .line("redis_git_dirty", 0)
                 .line("redis_build_id", "0")
                 .line("redis_mode", helloInfo.mode())
-                .line("os", property("os.name") + " " + property("os.version") + " " + property("os.arch"))
+                .line(
+                        "os",
+                        systemProperty("os.name") + " " + systemProperty("os.version") + " "
+                                + systemProperty("os.arch"))
                 .line("arch_bits", 64)
                 .line("monotonic_clock", "System.nanoTime")
                 .line("multiplexing_api", Epoll.isAvailable() ? "epoll" : "nio")
                 .line("atomicvar_api", "VarHandle")
                 .line("gcc_version", "0.0.0")
-                .line("java_version", property("java.version"))
+                .line("java_version", systemProperty("java.version"))
                 .line("process_id", ProcessHandle.current().pid())
-                .line("process_supervised", ServiceManager.isSupervisedBySystemd(supervised) ? "systemd" : "no")
+                .line("process_supervised", ServiceManager.isSupervisedBySystemd(supervisedMode) ? "systemd" : "no")
                 .line("run_id", runId)
                 .line("tcp_port", port.getAsInt())
-                .line("server_time_usec", us)
+                .line("server_time_usec", nowUs)
                 .line("uptime_in_seconds", upSeconds)
                 .line("uptime_in_days", TimeUnit.SECONDS.toDays(upSeconds))
                 .line("hz", 10)
                 .line("configured_hz", 10)
-                .line("lru_clock", (us / 1_000_000) & 0xff_ffff)
+                .line("lru_clock", (nowUs / 1_000_000) & 0xff_ffff)
                 .line("executable", ProcessHandle.current().info().command().orElse(""))
                 .line(
                         "config_file",
                         configFile == null ? "" : configFile.toAbsolutePath().toString())
                 .line("io_threads_active", 0)
                 .line("availability_zone", helloInfo.availabilityZone());
-        var bindings = listeners.get();
+        var bindings = listenerInfoLines.get();
         for (int i = 0; i < bindings.size(); i++) {
             to.line("listener" + i, bindings.get(i));
         }
     }
 
-    private static String property(String name) {
+    private static String systemProperty(String name) {
         return System.getProperty(name, "");
     }
 }

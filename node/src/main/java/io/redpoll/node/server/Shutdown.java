@@ -12,10 +12,10 @@ public interface Shutdown {
 
     /// Begins a shutdown: writes are stopped, replicas and the disk get the latest changes, then the process exits.
     ///
-    /// @param now whether to skip waiting for replicas
+    /// @param skipsReplicaWait whether to skip waiting for replicas
     /// @param force whether to exit even if the data could not be saved
-    /// @param refused called if the process keeps running because the data could not be saved
-    void begin(Saving saving, boolean now, boolean force, Runnable refused);
+    /// @param onSaveFailed called if the process keeps running because the data could not be saved
+    void begin(Saving saving, boolean skipsReplicaWait, boolean force, Runnable onSaveFailed);
 
     /// Cancels the shutdown, if that is still possible.
     ///

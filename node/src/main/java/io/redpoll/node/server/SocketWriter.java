@@ -56,7 +56,7 @@ final class SocketWriter {
     }
 
     /// An estimate of the memory in Netty's queue, which itself counts only the unsent bytes. From any thread.
-    long capacity() {
+    long queuedCapacityBytes() {
         var queued = channel.unsafe().outboundBuffer();
         if (queued == null) {
             return 0;

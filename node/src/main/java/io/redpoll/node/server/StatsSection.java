@@ -18,7 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// INFO stats: the counters since the start.
 public final class StatsSection implements InfoSection {
     /// Fields of Redis that do not apply here; always 0.
-    private static final List<String> NOTHING = List.of("migrate_cached_sockets", "slave_expires_tracked_keys");
+    private static final List<String> ALWAYS_ZERO_FIELDS =
+            List.of("migrate_cached_sockets", "slave_expires_tracked_keys");
 
     private final Counters counters;
     private final Sessions sessions;
@@ -26,12 +27,12 @@ public final class StatsSection implements InfoSection {
     private final Channels channels;
     private final @Nullable Tracking tracking;
     private final Supplier<Synchronizations> currentSynchronizations;
-    private final Supplier<Defragmenter.Statistics> currentDefrag;
-    private volatile Synchronizations synchronizationsBefore = new Synchronizations(0, 0, 0);
-    private final Rate commands = new Rate();
-    private final Rate input = new Rate();
-    private final Rate output = new Rate();
-    private final Rate reads = new Rate();
+    private final Supplier<Defragmenter.Statistics> defragStatistics;
+    private volatile Synchronizations synchronizationsAtReset = new Synchronizations(0, 0, 0);
+    private final Rate commandRate = new Rate();
+    private final Rate inputByteRate = new Rate();
+    private final Rate outputByteRate = new Rate();
+    private final Rate socketReadRate = new Rate();
 
     /// How replicas were synchronized.
     ///
@@ -59,8 +60,8 @@ public final class StatsSection implements InfoSection {
             Channels channels,
             @Nullable Tracking tracking,
             Supplier<Synchronizations> currentSynchronizations,
-            Supplier<Defragmenter.Statistics> currentDefrag) {
-        this.currentDefrag = currentDefrag;
+            Supplier<Defragmenter.Statistics> defragStatistics) {
+        this.defragStatistics = defragStatistics;
         this.counters = counters;
         this.sessions = sessions;
         this.aclLog = aclLog;
@@ -70,17 +71,17 @@ public final class StatsSection implements InfoSection {
         counters.addResetListener(() -> {
             sessions.resetCounts();
             aclLog.resetCounts();
-            synchronizationsBefore = currentSynchronizations.get();
+            synchronizationsAtReset = currentSynchronizations.get();
         });
     }
 
     /// Samples the counters for the fields that show rates per second. Called periodically.
-    public void sample() {
+    public void sampleRates() {
         long nowNs = System.nanoTime();
-        commands.addSample(nowNs, counters.sumOverLoops(loop -> loop.commandsRun));
-        input.addSample(nowNs, sessions.bytesReceived());
-        output.addSample(nowNs, sessions.bytesSent());
-        reads.addSample(nowNs, sessions.socketReadCount());
+        commandRate.addSample(nowNs, counters.sumOverLoops(loop -> loop.commandsRun));
+        inputByteRate.addSample(nowNs, sessions.bytesReceived());
+        outputByteRate.addSample(nowNs, sessions.bytesSent());
+        socketReadRate.addSample(nowNs, sessions.socketReadCount());
     }
 
     @Override
@@ -91,18 +92,18 @@ public final class StatsSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         var now = currentSynchronizations.get();
-        var before = synchronizationsBefore;
+        var before = synchronizationsAtReset;
         var synchronizations = new Synchronizations(
                 now.full() - before.full(), now.partial() - before.partial(), now.refused() - before.refused());
         to.line("total_connections_received", sessions.acceptedCount())
                 .line("total_commands_processed", counters.sumOverLoops(loop -> loop.commandsRun))
-                .line("instantaneous_ops_per_sec", commands.perSecond())
+                .line("instantaneous_ops_per_sec", commandRate.perSecond())
                 .line("total_net_input_bytes", sessions.bytesReceived())
                 .line("total_net_output_bytes", sessions.bytesSent())
                 .line("total_net_repl_input_bytes", 0)
                 .line("total_net_repl_output_bytes", 0)
-                .line("instantaneous_input_kbps", input.perSecond() / 1024.0, 2)
-                .line("instantaneous_output_kbps", output.perSecond() / 1024.0, 2)
+                .line("instantaneous_input_kbps", inputByteRate.perSecond() / 1024.0, 2)
+                .line("instantaneous_output_kbps", outputByteRate.perSecond() / 1024.0, 2)
                 .line("instantaneous_input_repl_kbps", 0, 2)
                 .line("instantaneous_output_repl_kbps", 0, 2)
                 .line("rejected_connections", sessions.rejectedCount())
@@ -128,10 +129,10 @@ public final class StatsSection implements InfoSection {
                 .line("pubsubshard_channels", channels.shardChannelCount())
                 .line("latest_fork_usec", 0)
                 .line("total_forks", 0);
-        for (var name : NOTHING) {
+        for (var name : ALWAYS_ZERO_FIELDS) {
             to.line(name, 0);
         }
-        var defrag = currentDefrag.get();
+        var defrag = defragStatistics.get();
         to.line("active_defrag_hits", defrag.blocksMoved())
                 .line("active_defrag_misses", defrag.blocksStayed())
                 .line("active_defrag_key_hits", defrag.keysMoved())
@@ -142,7 +143,7 @@ public final class StatsSection implements InfoSection {
         to.line("eventloop_cycles", sessions.socketReadCount())
                 .line("eventloop_duration_sum", commandUs)
                 .line("eventloop_duration_cmd_sum", commandUs)
-                .line("instantaneous_eventloop_cycles_per_sec", reads.perSecond())
+                .line("instantaneous_eventloop_cycles_per_sec", socketReadRate.perSecond())
                 .line("instantaneous_eventloop_duration_usec", 0);
         to.line("tracking_total_keys", tracking == null ? 0 : tracking.keyCount())
                 .line("tracking_total_items", tracking == null ? 0 : tracking.itemCount())

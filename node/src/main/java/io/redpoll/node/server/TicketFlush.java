@@ -23,44 +23,44 @@ final class TicketFlush extends ChannelOutboundHandlerAdapter {
         context.write(reply, promise);
         if (!isEmpty && !context.isRemoved()) {
             context.pipeline().remove(this);
-            flushWithRoom(context);
+            flushWithLargeBuffers(context);
         }
     }
 
-    private static void flushWithRoom(ChannelHandlerContext context) {
+    private static void flushWithLargeBuffers(ChannelHandlerContext context) {
         var config = context.channel().config();
         var large = new LargeBuffers(config.getAllocator());
         config.setAllocator(large);
         try {
             context.flush();
         } finally {
-            config.setAllocator(large.usual);
+            config.setAllocator(large.delegate);
             large.bytesMin = 0; // a listener of the write may have kept it
         }
     }
 
     private static final class LargeBuffers extends AbstractByteBufAllocator {
-        final ByteBufAllocator usual;
+        final ByteBufAllocator delegate;
         volatile int bytesMin = TICKETS_BYTES_MAX;
 
-        LargeBuffers(ByteBufAllocator usual) {
+        LargeBuffers(ByteBufAllocator delegate) {
             super(/* preferDirect= */ true);
-            this.usual = usual;
+            this.delegate = delegate;
         }
 
         @Override
         protected ByteBuf newDirectBuffer(int bytes, int bytesMax) {
-            return usual.directBuffer(Math.clamp(bytesMin, bytes, bytesMax), bytesMax);
+            return delegate.directBuffer(Math.clamp(bytesMin, bytes, bytesMax), bytesMax);
         }
 
         @Override
         protected ByteBuf newHeapBuffer(int bytes, int bytesMax) {
-            return usual.heapBuffer(bytes, bytesMax);
+            return delegate.heapBuffer(bytes, bytesMax);
         }
 
         @Override
         public boolean isDirectBufferPooled() {
-            return usual.isDirectBufferPooled();
+            return delegate.isDirectBufferPooled();
         }
     }
 }

@@ -49,7 +49,7 @@ final class TlsHandshakes {
     private static final Logger LOG = Logger.getLogger(TlsHandshakes.class.getName());
 
     /// The native memory to which a handshake may grow.
-    private static final int HANDSHAKE_BYTES = 96 << 10;
+    private static final int HANDSHAKE_NATIVE_BYTES_MAX = 96 << 10;
 
     /// The heap of a handshake with BoringSSL, and with the JDK, which keeps incomplete messages there.
     private static final int NATIVE_ENGINE_HEAP_BYTES = 6 << 10;
@@ -66,7 +66,7 @@ final class TlsHandshakes {
     private static final int UNCHECKED_CHAIN_BYTES_MAX = 5 << 10;
 
     /// So many handshakes, and so many sessions, need no room under the ceiling: for peers and operators.
-    static final int COUNT_MIN = 32;
+    static final int ALWAYS_ADMITTED_COUNT = 32;
 
     /// A session can grow to about 50 KiB of native memory with an incomplete record. This limit keeps all of them
     /// within a quarter of a container, and is above 10,000 with the default heap.
@@ -76,65 +76,69 @@ final class TlsHandshakes {
     static final int GROWING_SESSIONS_MAX = 256;
 
     /// Clients cannot write the process this far above the ceiling, so its JVM has grown.
-    private static final long OVERFULL_BYTES = 10 << 20;
+    private static final long CEILING_EXCESS_BYTES_MAX = 10 << 20;
 
-    private static final long UPGRADE_MS_MAX = 500;
+    private static final long PEER_UPGRADE_TIMEOUT_MS = 500;
 
-    private final TlsContext context;
+    private final TlsContext tlsContext;
     private final ServerLimits limits;
     private final Sessions sessions;
-    private final BiConsumer<Channel, User> serve;
+    private final BiConsumer<Channel, User> serveClient;
     private final MemoryCeiling ceiling;
-    private final HeapAccount heap = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 2);
+    private final HeapAccount heapAccount = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 2);
     private final AtomicInteger sessionCount = new AtomicInteger();
-    private final FailedHandshakes failures = new FailedHandshakes();
-    private final Map<EventLoop, ClientHelloQueue> hellos = new ConcurrentHashMap<>();
+    private final FailedHandshakes failedHandshakes = new FailedHandshakes();
+    private final Map<EventLoop, ClientHelloQueue> helloQueueByLoop = new ConcurrentHashMap<>();
 
     /// The connections that can be displaced, oldest first, each with the heap that it is charged.
     @GuardedBy("this")
-    private final Map<Channel, Integer> pending = new LinkedHashMap<>();
+    private final Map<Channel, Integer> heapBytesByPendingChannel = new LinkedHashMap<>();
 
     /// The clients and peers that have completed their handshake, oldest first.
     @GuardedBy("this")
-    private final SequencedSet<Channel> completed = new LinkedHashSet<>();
+    private final SequencedSet<Channel> completedChannels = new LinkedHashSet<>();
 
-    /// @param serve starts serving a connection as a client of the given user; called on the connection's event loop
+    /// @param serveClient starts serving a connection as a client of the given user; called on the connection's
+    ///     event loop
     TlsHandshakes(
-            TlsContext context,
+            TlsContext tlsContext,
             ServerLimits limits,
             Sessions sessions,
             MemoryCeiling ceiling,
-            BiConsumer<Channel, User> serve) {
-        this.context = context;
+            BiConsumer<Channel, User> serveClient) {
+        this.tlsContext = tlsContext;
         this.limits = limits;
         this.sessions = sessions;
         this.ceiling = ceiling;
-        this.serve = serve;
+        this.serveClient = serveClient;
     }
 
-    void accept(Channel channel) {
-        var encryption = context.newHandler(channel.alloc());
-        boolean isNative = isNative(encryption);
-        int newBytes = heapBytes(isNative, 0);
-        for (var displaced = displace(newBytes); displaced != null; displaced = displace(newBytes)) {
+    void startHandshake(Channel channel) {
+        var sslHandler = tlsContext.newHandler(channel.alloc());
+        boolean isNative = usesNativeEngine(sslHandler);
+        int newBytes = handshakeHeapBytes(isNative, 0);
+        for (var displaced = displacePendingIfFull(newBytes);
+                displaced != null;
+                displaced = displacePendingIfFull(newBytes)) {
             reject(displaced);
         }
         addPending(channel, newBytes);
-        channel.closeFuture().addListener(closed -> forget(channel));
+        channel.closeFuture().addListener(closed -> removeClosedChannel(channel));
         if (!isNative) {
             channel.pipeline().addLast(new KeyUpdateLimit());
         }
         var limit = new HandshakeLimit(RECEIVED_BYTES_MAX, receivedBytes -> {
-            boolean fits = tryGrowTo(channel, heapBytes(isNative, receivedBytes));
+            boolean fits = tryRaiseHeapCharge(channel, handshakeHeapBytes(isNative, receivedBytes));
             if (!fits) {
                 sessions.countRejection();
             }
             return fits;
         });
-        var turn = hellos.computeIfAbsent(channel.eventLoop(), ClientHelloQueue::new)
+        var helloGate = helloQueueByLoop
+                .computeIfAbsent(channel.eventLoop(), ClientHelloQueue::new)
                 .newHandler();
-        var records = new IncompleteRecords(this::closeIfExhausted);
-        channel.pipeline().addLast(limit, turn, new ReadBufferRelease(), records, encryption);
+        var records = new IncompleteRecords(this::closeIfMemoryExhausted);
+        channel.pipeline().addLast(limit, helloGate, new ReadBufferRelease(), records, sslHandler);
         if (isNative) {
             channel.pipeline().addLast(new TicketFlush());
         }
@@ -142,7 +146,7 @@ final class TlsHandshakes {
     }
 
     /// Sessions that were idle while the memory filled may all begin a record now. Peers have their own limits.
-    private void closeIfExhausted(Channel channel) {
+    private void closeIfMemoryExhausted(Channel channel) {
         if (sessionCount.get() > GROWING_SESSIONS_MAX
                 && ceiling.isExhausted()
                 && channel.pipeline().get(Http2ConnectionHandler.class) == null) {
@@ -153,11 +157,11 @@ final class TlsHandshakes {
 
     /// Closes up to an eighth of the connections, newest first, if the process is far above its ceiling. Even idle ones
     /// hold native memory, which no other limit frees. Called periodically.
-    void closeIfOverfull() {
-        if (ceiling.hasRoom(-OVERFULL_BYTES)) {
+    void closeNewestIfOverCeiling() {
+        if (ceiling.hasRoom(-CEILING_EXCESS_BYTES_MAX)) {
             return;
         }
-        var newest = removeNewest();
+        var newest = removeNewestCompleted();
         if (!newest.isEmpty()) {
             LOG.log(Level.WARNING, "Closing {0} TLS connections: the process is near its memory limit", newest.size());
         }
@@ -170,29 +174,30 @@ final class TlsHandshakes {
         }
     }
 
-    private synchronized List<Channel> removeNewest() {
-        int count = Math.clamp((long) completed.size() - COUNT_MIN, 0, completed.size() / 8);
-        var newest = completed.reversed().stream().limit(count).toList();
-        newest.forEach(completed::remove);
+    private synchronized List<Channel> removeNewestCompleted() {
+        int count =
+                Math.clamp((long) completedChannels.size() - ALWAYS_ADMITTED_COUNT, 0, completedChannels.size() / 8);
+        var newest = completedChannels.reversed().stream().limit(count).toList();
+        newest.forEach(completedChannels::remove);
         return newest;
     }
 
     private synchronized void addCompleted(Channel channel) {
         if (channel.isOpen()) {
-            completed.add(channel);
+            completedChannels.add(channel);
         }
     }
 
-    private synchronized void forget(Channel channel) {
+    private synchronized void removeClosedChannel(Channel channel) {
         removePending(channel);
-        completed.remove(channel);
+        completedChannels.remove(channel);
     }
 
-    private static boolean isNative(SslHandler encryption) {
-        return encryption.engine() instanceof ReferenceCountedOpenSslEngine;
+    private static boolean usesNativeEngine(SslHandler sslHandler) {
+        return sslHandler.engine() instanceof ReferenceCountedOpenSslEngine;
     }
 
-    private static int heapBytes(boolean isNative, int receivedBytes) {
+    private static int handshakeHeapBytes(boolean isNative, int receivedBytes) {
         return isNative
                 ? NATIVE_ENGINE_HEAP_BYTES
                 : JDK_ENGINE_HEAP_BYTES
@@ -200,52 +205,56 @@ final class TlsHandshakes {
     }
 
     /// Removes a pending connection; null if there is room for another one that takes this much heap.
-    private synchronized @Nullable Channel displace(int newBytes) {
-        int count = pending.size();
-        if (count < COUNT_MIN) {
+    private synchronized @Nullable Channel displacePendingIfFull(int newBytes) {
+        int count = heapBytesByPendingChannel.size();
+        if (count < ALWAYS_ADMITTED_COUNT) {
             return null;
         }
         boolean isFull = count + sessions.count() - SurplusConnections.COUNT_MAX >= limits.clientsMax()
-                || heap.usedBytes() >= heap.bytesMax()
-                || (count + 1L) * HANDSHAKE_BYTES > ceiling.availableBytes()
-                || !MeasuredHeap.allowsGrowth(heap.usedBytes() + newBytes, newBytes);
+                || heapAccount.usedBytes() >= heapAccount.bytesMax()
+                || (count + 1L) * HANDSHAKE_NATIVE_BYTES_MAX > ceiling.availableBytes()
+                || !MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + newBytes, newBytes);
         if (!isFull) {
             return null;
         }
-        var displaced = pending.keySet().stream().skip(count / 2).findFirst().orElseThrow();
+        var displaced = heapBytesByPendingChannel.keySet().stream()
+                .skip(count / 2)
+                .findFirst()
+                .orElseThrow();
         removePending(displaced);
         return displaced;
     }
 
     private synchronized void addPending(Channel channel, int heapBytes) {
-        pending.put(channel, heapBytes);
-        heap.charge(heapBytes);
+        heapBytesByPendingChannel.put(channel, heapBytes);
+        heapAccount.charge(heapBytes);
     }
 
     /// Charges a handshake that is not complete after a read; returns false if there is no memory for it.
-    private synchronized boolean tryGrowTo(Channel channel, int heapBytes) {
-        var chargedBytes = pending.get(channel);
+    private synchronized boolean tryRaiseHeapCharge(Channel channel, int heapBytes) {
+        var chargedBytes = heapBytesByPendingChannel.get(channel);
         if (chargedBytes == null) {
             return true;
         }
-        if (heapBytes > chargedBytes && !heap.tryCharge(heapBytes - chargedBytes)) {
+        if (heapBytes > chargedBytes && !heapAccount.tryCharge(heapBytes - chargedBytes)) {
             return false;
         }
-        pending.put(channel, heapBytes);
-        return pending.size() <= COUNT_MIN || ceiling.hasRoom(0);
+        heapBytesByPendingChannel.put(channel, heapBytes);
+        return heapBytesByPendingChannel.size() <= ALWAYS_ADMITTED_COUNT || ceiling.hasRoom(0);
     }
 
     private synchronized void removePending(Channel channel) {
-        var heapBytes = pending.remove(channel);
+        var heapBytes = heapBytesByPendingChannel.remove(channel);
         if (heapBytes != null) {
-            heap.release(heapBytes);
+            heapAccount.release(heapBytes);
         }
     }
 
     /// Counts a connection that has completed its handshake; returns false if there is no memory for it.
-    private boolean tryEstablish(Channel channel) {
+    private boolean tryAdmitSession(Channel channel) {
         int count = sessionCount.get();
-        if (count >= COUNT_MIN && (count >= SESSIONS_MAX || ceiling.availableBytes() < HANDSHAKE_BYTES)) {
+        if (count >= ALWAYS_ADMITTED_COUNT
+                && (count >= SESSIONS_MAX || ceiling.availableBytes() < HANDSHAKE_NATIVE_BYTES_MAX)) {
             return false;
         }
         removePending(channel);
@@ -255,10 +264,10 @@ final class TlsHandshakes {
     }
 
     /// Closes a connection for which there was no memory, unless there is now or the limits for peers apply to it.
-    private void checkAgain(Channel channel) {
+    private void retryAdmissionOrReject(Channel channel) {
         if (channel.pipeline().get(ClientConnection.class) == null) {
             removePending(channel);
-        } else if (!tryEstablish(channel)) {
+        } else if (!tryAdmitSession(channel)) {
             reject(channel);
         }
     }
@@ -280,22 +289,25 @@ final class TlsHandshakes {
         public void userEventTriggered(ChannelHandlerContext context, Object event) {
             if (event instanceof SslHandshakeCompletionEvent handshake) {
                 var encryption = context.pipeline().get(SslHandler.class);
-                if (handshake.isSuccess() && isTooLarge(encryption)) {
+                if (handshake.isSuccess() && lacksHeapForSession(encryption)) {
                     encryption.engine().getSession().invalidate();
                     reject(context.channel());
                     HandshakeLimit.dropEngine(context.channel());
                 } else if (handshake.isSuccess()) {
                     var channel = context.channel();
                     addCompleted(channel);
-                    if (!tryEstablish(channel)) {
+                    if (!tryAdmitSession(channel)) {
                         var check = context.executor()
-                                .schedule(() -> checkAgain(channel), UPGRADE_MS_MAX, TimeUnit.MILLISECONDS);
+                                .schedule(
+                                        () -> retryAdmissionOrReject(channel),
+                                        PEER_UPGRADE_TIMEOUT_MS,
+                                        TimeUnit.MILLISECONDS);
                         channel.closeFuture().addListener(closed -> check.cancel(false));
                     }
-                    serve.accept(channel, user(encryption));
+                    serveClient.accept(channel, certificateUserOrDefault(encryption));
                     context.fireChannelActive();
                 } else if (context.channel().remoteAddress() instanceof InetSocketAddress peer) {
-                    failures.log(peer.getAddress(), handshake.cause());
+                    failedHandshakes.log(peer.getAddress(), handshake.cause());
                 }
             } else if (!(event instanceof SslCloseCompletionEvent)) {
                 context.fireUserEventTriggered(event);
@@ -308,15 +320,16 @@ final class TlsHandshakes {
 
         /// The JDK keeps what the client has sent in the heap, and only the garbage collector knows its size. BoringSSL
         /// keeps only its certificates there.
-        private boolean isTooLarge(SslHandler encryption) {
-            boolean isSmall = isNative(encryption) && chainBytes(encryption) <= UNCHECKED_CHAIN_BYTES_MAX;
+        private boolean lacksHeapForSession(SslHandler sslHandler) {
+            boolean isSmall =
+                    usesNativeEngine(sslHandler) && certificateChainBytes(sslHandler) <= UNCHECKED_CHAIN_BYTES_MAX;
             return !isSmall && !MeasuredHeap.hasRoomForClient(0);
         }
 
-        private static long chainBytes(SslHandler encryption) {
+        private static long certificateChainBytes(SslHandler sslHandler) {
             try {
                 long bytes = 0;
-                for (var certificate : encryption.engine().getSession().getPeerCertificates()) {
+                for (var certificate : sslHandler.engine().getSession().getPeerCertificates()) {
                     bytes += certificate.getEncoded().length;
                 }
                 return bytes;
@@ -326,9 +339,9 @@ final class TlsHandshakes {
         }
 
         /// The user that the client's certificate names, otherwise the default one.
-        private User user(SslHandler encryption) {
-            var name = TlsHandshakes.this.context.userOf(encryption.engine().getSession());
-            var user = name == null ? null : limits.certifiedUser(name);
+        private User certificateUserOrDefault(SslHandler sslHandler) {
+            var name = TlsHandshakes.this.tlsContext.userOf(sslHandler.engine().getSession());
+            var user = name == null ? null : limits.findCertificateUser(name);
             return user == null ? limits.defaultUser() : user;
         }
 

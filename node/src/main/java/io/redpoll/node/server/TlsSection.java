@@ -31,11 +31,11 @@ public final class TlsSection implements InfoSection {
         var all = tls.certificatesOrNull();
         write("server", all == null ? null : all.server().chain().getFirst(), nowMs, to);
         write("client", all == null ? null : all.client().chain().getFirst(), nowMs, to);
-        write("ca", all == null ? null : first(all.authorities()), nowMs, to);
+        write("ca", all == null ? null : firstToExpire(all.authorities()), nowMs, to);
     }
 
     /// The certificate that expires first; null if the list is empty.
-    private static @Nullable X509Certificate first(List<X509Certificate> authorities) {
+    private static @Nullable X509Certificate firstToExpire(List<X509Certificate> authorities) {
         return authorities.stream()
                 .min(Comparator.comparing(X509Certificate::getNotAfter))
                 .orElse(null);

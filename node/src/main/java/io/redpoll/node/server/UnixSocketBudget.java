@@ -28,17 +28,18 @@ final class UnixSocketBudget {
     static final int CONNECTION_BYTES = 4 * SEND_BUFFER_BYTES;
 
     /// How many closed connections are checked for each new one.
-    private static final int CHECKS_MAX = 8;
+    private static final int CHECKS_PER_ADMISSION_MAX = 8;
 
     /// Connections, also closed ones, may have this fraction of the descriptors as their second ones.
-    private static final int DESCRIPTOR_SHARE = 3;
+    private static final int DESCRIPTOR_SHARE_DIVISOR = 3;
 
     /// The buffers may take this fraction of a memory limit.
-    private static final int MEMORY_SHARE = 16;
+    private static final int MEMORY_SHARE_DIVISOR = 16;
 
     /// Closed connections outlast their server, which a sentinel replaces when it leaves a cluster.
     static final UnixSocketBudget PROCESS = new UnixSocketBudget(
-            MemoryCeiling.LIMIT_BYTES / MEMORY_SHARE, AcceptedSockets.descriptorLimit(FileDescriptors.OPEN_FILES_MAX));
+            MemoryCeiling.LIMIT_BYTES / MEMORY_SHARE_DIVISOR,
+            AcceptedSockets.descriptorLimit(FileDescriptors.OPEN_FILES_MAX));
 
     private final long bytesMax;
     private final long descriptorLimit;
@@ -48,14 +49,14 @@ final class UnixSocketBudget {
 
     /// The second descriptors of closed connections whose clients have unread replies.
     @GuardedBy("this")
-    private final Queue<Socket> closed = new ArrayDeque<>();
+    private final Queue<Socket> closedWithUnreadReplies = new ArrayDeque<>();
 
     @GuardedBy("this")
     private boolean isCheckScheduled;
 
     /// @param descriptorLimit see [AcceptedSockets#descriptorLimit(long)]
     UnixSocketBudget(long bytesMax, long descriptorLimit) {
-        long connectionsMax = Math.min(bytesMax / CONNECTION_BYTES, descriptorLimit / DESCRIPTOR_SHARE);
+        long connectionsMax = Math.min(bytesMax / CONNECTION_BYTES, descriptorLimit / DESCRIPTOR_SHARE_DIVISOR);
         this.bytesMax = connectionsMax * CONNECTION_BYTES;
         this.descriptorLimit = descriptorLimit;
     }
@@ -64,7 +65,7 @@ final class UnixSocketBudget {
     ///
     /// @return false if there is no memory or no descriptor for it
     synchronized boolean tryAdmit(UnixChannel channel) {
-        checkClosed(CHECKS_MAX);
+        releaseDrainedSockets(CHECKS_PER_ADMISSION_MAX);
         if (usedBytes + CONNECTION_BYTES > bytesMax) {
             return false;
         }
@@ -73,7 +74,7 @@ final class UnixSocketBudget {
         if (duplicate == null) {
             return false;
         }
-        add(CONNECTION_BYTES);
+        addUsedBytes(CONNECTION_BYTES);
         if (duplicate.intValue() >= descriptorLimit) {
             release(duplicate);
             return false;
@@ -88,30 +89,30 @@ final class UnixSocketBudget {
         } catch (IOException alreadyClosed) {
             // The client has left.
         }
-        releaseOrKeep(duplicate);
+        releaseIfDrained(duplicate);
     }
 
     /// The closed connections may have the descriptors that a new one would need.
-    private synchronized void checkOnSchedule() {
+    private synchronized void runScheduledCheck() {
         isCheckScheduled = false;
-        checkClosed(closed.size());
+        releaseDrainedSockets(closedWithUnreadReplies.size());
     }
 
     @GuardedBy("this")
-    private void checkClosed(int countMax) {
-        for (int left = Math.min(countMax, closed.size()); left > 0; left--) {
-            releaseOrKeep(closed.remove());
+    private void releaseDrainedSockets(int countMax) {
+        for (int left = Math.min(countMax, closedWithUnreadReplies.size()); left > 0; left--) {
+            releaseIfDrained(closedWithUnreadReplies.remove());
         }
     }
 
     @GuardedBy("this")
-    private void releaseOrKeep(Socket duplicate) {
+    private void releaseIfDrained(Socket duplicate) {
         if (SocketBuffers.bytesUnreadByPeer(duplicate) > 0) {
-            closed.add(duplicate);
+            closedWithUnreadReplies.add(duplicate);
             if (!isCheckScheduled) {
                 isCheckScheduled = true;
                 CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread)
-                        .execute(this::checkOnSchedule);
+                        .execute(this::runScheduledCheck);
             }
         } else {
             release(duplicate);
@@ -120,12 +121,12 @@ final class UnixSocketBudget {
 
     @GuardedBy("this")
     private void release(Socket duplicate) {
-        add(-CONNECTION_BYTES);
+        addUsedBytes(-CONNECTION_BYTES);
         SocketDuplicate.close(duplicate);
     }
 
     @GuardedBy("this")
-    private void add(long bytes) {
+    private void addUsedBytes(long bytes) {
         usedBytes += bytes;
         MemoryCeiling.addKernelBytes(bytes);
     }

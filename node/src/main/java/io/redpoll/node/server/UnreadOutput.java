@@ -6,12 +6,12 @@ import java.util.concurrent.TimeUnit;
 /// Checks a client's unread output against `client-output-buffer-limit`. The limit is exceeded if the output is above
 /// the hard limit, or stays above the soft limit for too long. Belongs to the client's event loop.
 final class UnreadOutput {
-    private boolean isAboveSoft;
-    private long aboveSoftSinceNs;
+    private boolean isAboveSoftLimit;
+    private long aboveSoftLimitSinceNs;
 
     /// Called when the client has read everything.
     void reset() {
-        isAboveSoft = false;
+        isAboveSoftLimit = false;
     }
 
     /// Whether the unread output exceeds the limit. Called after each reply and once a second, if there is unread
@@ -27,10 +27,10 @@ final class UnreadOutput {
             reset();
             return false;
         }
-        if (!isAboveSoft) {
-            isAboveSoft = true;
-            aboveSoftSinceNs = nowNs;
+        if (!isAboveSoftLimit) {
+            isAboveSoftLimit = true;
+            aboveSoftLimitSinceNs = nowNs;
         }
-        return nowNs - aboveSoftSinceNs > TimeUnit.SECONDS.toNanos(limit.softSeconds());
+        return nowNs - aboveSoftLimitSinceNs > TimeUnit.SECONDS.toNanos(limit.softSeconds());
     }
 }

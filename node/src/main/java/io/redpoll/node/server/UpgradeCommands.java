@@ -49,7 +49,7 @@ public final class UpgradeCommands implements Family {
             throw CommandException.NO_AUTH;
         }
         if (!(session.connection() instanceof ClientConnection connection)
-                || connection.isLocalSocket()
+                || connection.isUnixSocket()
                 || !(session.user() instanceof AclUser user)) {
             throw CommandException.error("UPGRADE needs a TCP connection");
         }
@@ -64,13 +64,14 @@ public final class UpgradeCommands implements Family {
         if (call.count() > 2 || (isStream && !call.at(1).is("REPLICATION"))) {
             throw CommandException.SYNTAX;
         }
-        boolean mayStay = isStream && peer.hasRight(Right.REPLICATION);
-        connection.handOver(channel -> server.accept(channel, peer, mayStay && hasOneLoop(channel)));
+        boolean mayStayOnClientLoop = isStream && peer.hasRight(Right.REPLICATION);
+        connection.handOver(
+                channel -> server.accept(channel, peer, mayStayOnClientLoop && hasSingleEventLoop(channel)));
     }
 
     /// If one event loop runs all writes, it also sends them to the replicas. If there are several, none of them may
     /// depend on another, which could be busy with a slow command.
-    private static boolean hasOneLoop(Channel channel) {
+    private static boolean hasSingleEventLoop(Channel channel) {
         return channel.eventLoop().parent() instanceof MultithreadEventExecutorGroup loops
                 && loops.executorCount() == 1;
     }

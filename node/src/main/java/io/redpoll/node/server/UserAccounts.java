@@ -29,10 +29,10 @@ public final class UserAccounts implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(UserAccounts.class.getName());
 
     private final Config config;
-    private final AuditLog audit;
-    private final AclLog log;
+    private final AuditLog auditLog;
+    private final AclLog aclLog;
     private final Users users;
-    private final @Nullable AclFile file;
+    private final @Nullable AclFile aclFile;
 
     /// Creates the default user; [#load(CommandTable)] adds the others.
     ///
@@ -40,14 +40,14 @@ public final class UserAccounts implements AutoCloseable {
     public UserAccounts(Config config, Path directory, Clock clock) throws IOException {
         this.config = config;
         var aclConfig = AclConfig.of(config);
-        audit = aclConfig.auditLogFile().isEmpty()
+        auditLog = aclConfig.auditLogFile().isEmpty()
                 ? new AuditLog()
                 : new AuditLog(directory.resolve(aclConfig.auditLogFile()), clock);
-        log = new AclLog(() -> AclConfig.of(config).logLengthMax(), ClientLine::of, clock, audit);
-        users = new Users(log, () -> AclConfig.of(config).allowsAllChannels());
+        aclLog = new AclLog(() -> AclConfig.of(config).logLengthMax(), ClientLine::of, clock, auditLog);
+        users = new Users(aclLog, () -> AclConfig.of(config).allowsAllChannels());
         users.setDefaultPasswords(SecurityConfig.of(config).passwords());
         users.setClusterSecrets(config.subscribe(ClusterConfig::secrets, users::setClusterSecrets));
-        file = aclConfig.aclFile().isEmpty() ? null : new AclFile(directory.resolve(aclConfig.aclFile()));
+        aclFile = aclConfig.aclFile().isEmpty() ? null : new AclFile(directory.resolve(aclConfig.aclFile()));
     }
 
     public Users users() {
@@ -55,12 +55,12 @@ public final class UserAccounts implements AutoCloseable {
     }
 
     /// For ACL LOG.
-    public AclLog log() {
-        return log;
+    public AclLog aclLog() {
+        return aclLog;
     }
 
-    public AuditLog audit() {
-        return audit;
+    public AuditLog auditLog() {
+        return auditLog;
     }
 
     /// Creates the object through which ACL commands and the cluster change users. From now on `requirepass` can
@@ -68,25 +68,25 @@ public final class UserAccounts implements AutoCloseable {
     public UserChanges changes(Sessions sessions, Channels channels, UserChanges.Cluster cluster) {
         var changes = new UserChanges(
                 users,
-                file,
+                aclFile,
                 sessions,
                 user -> channels.unauthorizedSubscribers(
                         (session, name, isPattern) -> session.user() != user || user.maySubscribe(name, isPattern)),
-                this::storeInConfig,
+                this::storeUsersInConfig,
                 cluster);
         config.subscribe(SecurityConfig::of, new PasswordChange(changes));
         // A `user` line with the former password would override `requirepass`.
         config.addBeforeRewriteTask(() -> {
             if (!AclConfig.of(config).users().isEmpty()) {
-                storeInConfig();
+                storeUsersInConfig();
             }
         });
         return changes;
     }
 
     /// Stores the current users in the configuration for CONFIG REWRITE, unless they are kept in `aclfile`.
-    private void storeInConfig() {
-        if (file == null) {
+    private void storeUsersInConfig() {
+        if (aclFile == null) {
             AclConfig.recordUsers(config, users.configLines());
         }
     }
@@ -96,38 +96,39 @@ public final class UserAccounts implements AutoCloseable {
     /// @throws IOException if the configured users are invalid
     public void load(CommandTable table) throws IOException {
         var lines = AclConfig.of(config).users();
-        if (file != null && !lines.isEmpty()) {
+        if (aclFile != null && !lines.isEmpty()) {
             throw new IOException("Both aclfile and user directives are set. Keep the users in one of the two places.");
         }
         try {
-            if (file != null) {
-                users.replaceAll(file.read(), table);
+            if (aclFile != null) {
+                users.replaceAll(aclFile.read(), table);
             } else if (!lines.isEmpty()) {
                 users.replaceAll(Users.toLatin1Lines(lines), table);
-                if (!describesDefault()) {
+                if (!configDefinesDefaultUser()) {
                     users.setDefaultPasswords(SecurityConfig.of(config).passwords());
                 }
             }
         } catch (CommandException e) {
             throw new IOException("Cannot load the users: " + e.reason(), e);
         }
-        config.addRewriteCheck(next -> checkNextStart(AclConfig.of(next), table));
+        config.addRewriteCheck(next -> requireUsersValidAtRestart(AclConfig.of(next), table));
     }
 
     /// A client cannot change the lines of users that are defined elsewhere, but it can change how they are read.
-    private void checkNextStart(AclConfig next, CommandTable table) throws ConfigException, IOException {
+    private void requireUsersValidAtRestart(AclConfig next, CommandTable table) throws ConfigException, IOException {
         if (!next.allowsAllChannels()) {
             return;
         }
         try {
-            users.requireValidWithAllChannels(file == null ? Users.toLatin1Lines(next.users()) : file.read(), table);
+            users.requireValidWithAllChannels(
+                    aclFile == null ? Users.toLatin1Lines(next.users()) : aclFile.read(), table);
         } catch (CommandException e) {
             throw ConfigRewrite.wouldNotStartError(e.reason());
         }
     }
 
-    private boolean describesDefault() {
-        return file != null
+    private boolean configDefinesDefaultUser() {
+        return aclFile != null
                 || AclConfig.of(config).users().stream()
                         .anyMatch(line -> line.getFirst().equals(Users.DEFAULT_NAME));
     }
@@ -135,10 +136,11 @@ public final class UserAccounts implements AutoCloseable {
     /// Combines the loaded users with those that the node's cluster has agreed on.
     ///
     /// @param directory belongs to this node alone
-    public void joinCluster(UserChanges changes, ClusterUsers kept, Path directory, CommandTable table)
+    public void joinCluster(UserChanges changes, ClusterUsers clusterUsers, Path directory, CommandTable table)
             throws IOException {
-        boolean describesDefault = describesDefault(); // before the cluster's users are noted in the configuration
-        changes.start(kept, new ConfiguredUsers(directory, users, describesDefault), table);
+        boolean describesDefault =
+                configDefinesDefaultUser(); // before the cluster's users are noted in the configuration
+        changes.start(clusterUsers, new ConfiguredUsers(directory, users, describesDefault), table);
         if (changes.areUsersClusterManaged()
                 && !describesDefault
                 && !users.defaultUserAccepts(SecurityConfig.of(config).passwords())) {
@@ -155,14 +157,14 @@ public final class UserAccounts implements AutoCloseable {
 
     @Override
     public void close() {
-        audit.close();
+        auditLog.close();
         users.close();
     }
 
     /// Applies `requirepass`. Its former value cannot undo that, because ACL rules may have set other passwords.
     private final class PasswordChange implements Config.Applier<SecurityConfig> {
         private final UserChanges changes;
-        private Runnable restore = () -> {};
+        private Runnable restorePasswords = () -> {};
 
         PasswordChange(UserChanges changes) {
             this.changes = changes;
@@ -173,12 +175,12 @@ public final class UserAccounts implements AutoCloseable {
             if (changes.areUsersClusterManaged()) {
                 throw new ConfigException("all nodes of the cluster have the same users, change them with ACL SETUSER");
             }
-            restore = users.setDefaultPasswords(next.passwords());
+            restorePasswords = users.setDefaultPasswords(next.passwords());
         }
 
         @Override
         public void undo(SecurityConfig former) {
-            restore.run();
+            restorePasswords.run();
         }
     }
 }

@@ -12,7 +12,7 @@ public final class Version {
             Objects.requireNonNullElse(Version.class.getPackage().getImplementationVersion(), "0.1.0");
 
     /// What the programs print for `--version`. Scripts look for `v=`, as in the output of redis-server.
-    public static final String LINE = "Redis server v=" + REDIS_VERSION + " bits=64 (Redpoll " + VERSION + ")";
+    public static final String VERSION_LINE = "Redis server v=" + REDIS_VERSION + " bits=64 (Redpoll " + VERSION + ")";
 
     private Version() {}
 }

@@ -29,7 +29,7 @@ public interface Connection {
     Future<?> schedule(Runnable task, long delayMs);
 
     /// Continues with requests that were not run because the session waited.
-    void resume();
+    void resumeRequests();
 
     /// Sends all replies, then closes.
     void closeAfterReply();
@@ -57,7 +57,7 @@ public interface Connection {
     }
 
     /// Whether a reply may have this many bytes. If not, the connection is closed. From any thread.
-    default boolean takesReply(long bytes) {
+    default boolean acceptReplyOrClose(long bytes) {
         return true;
     }
 
@@ -86,7 +86,7 @@ public interface Connection {
     default void takeLoopBack() {}
 
     /// The number of buffers with output that the client has not read.
-    default int outputPieces() {
+    default int outputBufferCount() {
         return 0;
     }
 
@@ -99,7 +99,7 @@ public interface Connection {
     /// @param startAddress address of its first byte
     /// @param endAddress address after its last byte
     /// @return a buffer that the caller must release, or null if the request must be copied
-    default @Nullable ByteBuf retain(long startAddress, long endAddress) {
+    default @Nullable ByteBuf retainRequest(long startAddress, long endAddress) {
         return null;
     }
 
@@ -130,7 +130,7 @@ public interface Connection {
     }
 
     /// Whether the client came over a Unix socket.
-    default boolean isLocalSocket() {
+    default boolean isUnixSocket() {
         return false;
     }
 }

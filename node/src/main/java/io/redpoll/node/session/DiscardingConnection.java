@@ -55,7 +55,7 @@ public class DiscardingConnection implements Connection {
     }
 
     @Override
-    public void resume() {}
+    public void resumeRequests() {}
 
     @Override
     public void closeAfterReply() {}

@@ -139,7 +139,7 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
             return true; // the writer refuses it
         }
         var recipient = session.delegation().originSession();
-        boolean takes = recipient.connection().takesReply(bytes)
+        boolean takes = recipient.connection().acceptReplyOrClose(bytes)
                 && (recipient.caller() == Caller.CLIENT ? tryReserve(bytes) : hasRoomWithoutClient.test(bytes));
         refusalCount += takes ? 0 : 1;
         if (!takes && recipient == session) {

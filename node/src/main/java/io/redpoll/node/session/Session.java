@@ -404,7 +404,7 @@ public final class Session {
     /// Ends waiting and continues with the remaining requests. On the session's event loop only.
     public void wake() {
         waiting = null;
-        connection.resume();
+        connection.resumeRequests();
     }
 
     /// Whether the connection closes once all replies are sent: no further request is run.

@@ -40,10 +40,10 @@ final class RecordExporter {
         long expiresAtMs = KeyRecord.expiresAt(record);
         int mark = KeyRecord.usageMark(record);
         if (KeyRecord.isString(record)) {
-            sink.string(database, key, KeyRecord.value(record, value), expiresAtMs, mark);
+            sink.onString(database, key, KeyRecord.value(record, value), expiresAtMs, mark);
         } else {
             elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record));
-            sink.elements(database, key, elements, expiresAtMs, mark);
+            sink.onCollection(database, key, elements, expiresAtMs, mark);
         }
     }
 

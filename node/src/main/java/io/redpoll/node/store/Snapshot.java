@@ -60,7 +60,7 @@ public final class Snapshot {
     Snapshot(Databases databases, SnapshotSink sink, long version) {
         this.databases = databases;
         this.sink = sink;
-        this.scanSink = sink.ofWalk();
+        this.scanSink = sink.forScanThread();
         this.version = version;
     }
 
@@ -221,7 +221,7 @@ public final class Snapshot {
                     record,
                     exporter,
                     sink,
-                    sink.ofLargeValues());
+                    sink.forLargeValues());
         }
     }
 

@@ -9,13 +9,13 @@ import io.redpoll.platform.bytes.Slice;
 /// must be fast and must not use the keyspace. After an error, it stores the reason and calls [Snapshot#cancel()].
 public interface SnapshotSink {
     /// A separate sink for the thread that runs the snapshot, so that other threads do not have to wait for it.
-    default SnapshotSink ofWalk() {
+    default SnapshotSink forScanThread() {
         return this;
     }
 
     /// A separate sink for the large values that other threads are about to change, so that small ones do not have
     /// to wait for them.
-    default SnapshotSink ofLargeValues() {
+    default SnapshotSink forLargeValues() {
         return this;
     }
 
@@ -30,11 +30,11 @@ public interface SnapshotSink {
     /// @param expiresAtMs [Strings#NO_EXPIRY] if the key does not expire; may be in the past
     /// @param usageMark when or how often the key was used, for [Keyspace#idleSeconds(int)] or
     ///     [Keyspace#frequency(int)], depending on the policy
-    void string(int database, Slice key, Slice value, long expiresAtMs, int usageMark);
+    void onString(int database, Slice key, Slice value, long expiresAtMs, int usageMark);
 
     /// Receives a key whose value is not a string. The value must be read during the call.
     ///
-    /// @param expiresAtMs see [#string(int, Slice, Slice, long, int)]
-    /// @param usageMark see [#string(int, Slice, Slice, long, int)]
-    void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int usageMark);
+    /// @param expiresAtMs see [#onString(int, Slice, Slice, long, int)]
+    /// @param usageMark see [#onString(int, Slice, Slice, long, int)]
+    void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int usageMark);
 }

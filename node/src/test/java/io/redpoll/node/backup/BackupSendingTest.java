@@ -62,7 +62,7 @@ class BackupSendingTest {
             sending.onNext(PREPARE);
             Await.until("the backup is prepared", () -> !replies.all.isEmpty());
 
-            assertTrue(node.member.data().saver().saveLast());
+            assertTrue(node.member.data().saver().saveBeforeShutdown());
 
             Await.until("the backup fails", () -> replies.failure != null);
             assertFalse(

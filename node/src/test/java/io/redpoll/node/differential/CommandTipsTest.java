@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Needs(REAL_SERVER)
 class CommandTipsTest {
     @Test
-    void tipsAreThoseOfARealServer(@TempDir Path directory) throws IOException {
+    void tipsMatchARealServer(@TempDir Path directory) throws IOException {
         var theirs = new HashMap<String, List<String>>();
         try (var server = RealServer.REDIS.start(directory);
                 var connection = ObservedServer.connect(server.port())) {

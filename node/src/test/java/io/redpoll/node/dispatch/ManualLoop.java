@@ -114,7 +114,7 @@ final class ManualLoop {
         }
 
         @Override
-        public boolean takesReply(long bytes) {
+        public boolean acceptReplyOrClose(long bytes) {
             return takesLargeReplies;
         }
 

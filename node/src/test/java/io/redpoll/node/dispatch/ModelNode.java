@@ -410,7 +410,7 @@ public final class ModelNode implements AutoCloseable {
         walk.run();
         var other = empty();
         try (var applier = other.dispatch.appliers().forJournal(other.keyspace)) {
-            for (var piece = snapshot.take(); piece != null; piece = snapshot.take()) {
+            for (var piece = snapshot.takePiece(); piece != null; piece = snapshot.takePiece()) {
                 applier.applySnapshotCommands(piece.memoryAddress(), piece.readableBytes());
                 piece.release();
             }
@@ -465,12 +465,12 @@ public final class ModelNode implements AutoCloseable {
         final List<String> streams = new ArrayList<>();
 
         @Override
-        public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
             values.put(latin(key), latin(value) + until(expiresAtMs));
         }
 
         @Override
-        public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
             var shown = new ArrayList<String>();
             if (value.type() == Type.STREAM) {
                 streams.add(latin(key));

@@ -547,12 +547,12 @@ class UnderestimatedWorkTest {
     private Snapshot beginSnapshot() {
         var sink = new SnapshotSink() {
             @Override
-            public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+            public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
                 note(key);
             }
 
             @Override
-            public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+            public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
                 note(key);
             }
 

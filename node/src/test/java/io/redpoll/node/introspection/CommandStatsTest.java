@@ -81,7 +81,7 @@ class CommandStatsTest {
     }
 
     @Test
-    void aScriptThatFailsCountsWhereverItRan() {
+    void failingScriptCountsAsAFailedCall() {
         transcript("""
                 > CONFIG RESETSTAT
                 < +OK

@@ -26,7 +26,7 @@ class DebugCommandsTest {
     }
 
     @Test
-    void subcommandsForTestsReplyLikeRedis() {
+    void testOnlySubcommandsReplyLikeRedis() {
         try (var node = TestServers.start("--enable-debug-command", "local")) {
             transcriptWith(node, """
                 > DEBUG SLEEP 0.001
@@ -211,7 +211,7 @@ class DebugCommandsTest {
     }
 
     @Test
-    void scriptsCanBeAllowedOnlyToAskForSampleReplies() {
+    void disableDenyScriptsAllowsOnlyDebugProtocol() {
         try (var node = TestServers.start("--enable-debug-command", "yes")) {
             transcriptWith(node, """
                 > DEBUG SET-DISABLE-DENY-SCRIPTS 1

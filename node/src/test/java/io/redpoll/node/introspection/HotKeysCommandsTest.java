@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class HotKeysCommandsTest {
     @Test
-    void keysAreRankedByTheBytesTheyMove() throws IOException {
+    void keysAreRankedByNetworkBytes() throws IOException {
         try (var node = TestServers.start()) {
             transcriptWith(node, """
                     > HOTKEYS GET
@@ -104,7 +104,7 @@ class HotKeysCommandsTest {
     }
 
     @Test
-    void slotsMustBeServedHere() throws IOException {
+    void selectedSlotsMustBelongToThisNode() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes")) {
             transcriptWith(node, """
                     > HOTKEYS START METRICS 1 CPU SLOTS 2 0

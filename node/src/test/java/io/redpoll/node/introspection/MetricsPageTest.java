@@ -21,14 +21,14 @@ class MetricsPageTest {
 
         static void main() {
             try (var page = new MetricsPage()) {
-                page.add(() -> {
+                page.addCollector(() -> {
                     var scrape = new Scrape();
                     for (int i = 0; i < 1_000_000; i++) {
                         scrape.add("metric", "A metric.", true, "label", Integer.toString(i));
                     }
                     return scrape.snapshots();
                 });
-                var refusal = assertThrows(IOException.class, () -> page.page(""));
+                var refusal = assertThrows(IOException.class, () -> page.createPage(""));
                 assertTrue(refusal.toString().contains("the heap is too full"), refusal.toString());
             }
         }

@@ -15,11 +15,11 @@ class MigrationBufferTest {
         var small = Slice.of("x".repeat(300_000));
         var large = Slice.of("x".repeat(5_000_000));
         try (var buffer = new MigrationBuffer(new MemoryCeiling(256 << 20, () -> 256 << 20, () -> 0))) {
-            buffer.string(0, key, small, Strings.NO_EXPIRY, 0);
-            assertThrows(UncheckedIOException.class, () -> buffer.string(0, key, large, Strings.NO_EXPIRY, 0));
+            buffer.onString(0, key, small, Strings.NO_EXPIRY, 0);
+            assertThrows(UncheckedIOException.class, () -> buffer.onString(0, key, large, Strings.NO_EXPIRY, 0));
             assertThrows(UncheckedIOException.class, () -> {
                 for (int i = 0; i < 20; i++) {
-                    buffer.string(0, key, small, Strings.NO_EXPIRY, 0);
+                    buffer.onString(0, key, small, Strings.NO_EXPIRY, 0);
                 }
             });
         }

@@ -39,7 +39,7 @@ class AofUpgradeTest {
     }
 
     @Test
-    void theFileOfRedis6IsTakenOver() throws IOException {
+    void appendOnlyFileOfRedis6IsUpgraded() throws IOException {
         Files.write(
                 directory.resolve("appendonly.aof"),
                 RespCommands.encode(
@@ -82,7 +82,7 @@ class AofUpgradeTest {
 
     /// The file is as Redis 8.6.3 writes it: a duplicate XADD has `*` instead of an entry id.
     @Test
-    void entriesOfIdempotentProducersAreTakenOver() throws IOException {
+    void entriesOfIdempotentProducersAreLoaded() throws IOException {
         Files.write(
                 directory.resolve("appendonly.aof"),
                 RespCommands.encode(

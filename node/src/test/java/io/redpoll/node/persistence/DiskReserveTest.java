@@ -221,7 +221,7 @@ class DiskReserveTest {
     }
 
     @Test
-    void aReplicaStaysUpCanPromiseAndCatchesUp() throws IOException {
+    void replicaWithAFullDiskJoinsElectionsAndCatchesUp() throws IOException {
         var master = new Server("");
         var replica = master.replica("");
         replica.fill(master.client);
@@ -243,7 +243,7 @@ class DiskReserveTest {
 
     @Test
     @Rotates
-    void aReplicaDisconnectsWhenTooMuchWaitsForRoom() throws IOException {
+    void replicaDisconnectsIfTooManyWritesWaitForDiskSpace() throws IOException {
         var master = new Server("--appendonly no");
         var replica = master.replica("");
         replica.fill(master.client);

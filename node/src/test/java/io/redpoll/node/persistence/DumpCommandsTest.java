@@ -70,7 +70,7 @@ class DumpCommandsTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void valuesGoToRedisAndBack() {
+    void valuesRoundTripThroughRedis() {
         try (var ours = new Jedis("127.0.0.1", TestServers.nodePort());
                 var redis = new Jedis("127.0.0.1", TestServers.redisPort())) {
             redis.flushAll();
@@ -113,7 +113,7 @@ class DumpCommandsTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void streamsGoToRedisAndBack() {
+    void streamsRoundTripThroughRedis() {
         try (var ours = new Jedis("127.0.0.1", TestServers.nodePort());
                 var redis = new Jedis("127.0.0.1", TestServers.redisPort())) {
             for (var from : new Jedis[] {ours, redis}) {
@@ -192,7 +192,7 @@ class DumpCommandsTest {
     }
 
     @Test
-    void fieldsThatExpireAreRestoredFromEveryForm() {
+    void fieldTtlsAreRestoredFromEveryEncoding() {
         try (var ours = new Jedis("127.0.0.1", TestServers.nodePort())) {
             ours.flushAll();
             ours.hset("one", "a", "1");

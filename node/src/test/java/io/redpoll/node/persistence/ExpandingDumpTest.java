@@ -125,7 +125,7 @@ class ExpandingDumpTest {
 
     /// In a packed set, each repetition would take as long as parsing all scores.
     @Test
-    void repeatedMemberUnpacksASortedSet() {
+    void duplicateMemberConvertsASortedSetToSkiplist() {
         try (var node = new ModelNode()) {
             assertEquals("+OK", node.ask("RESTORE", "k", "0", payload(hex("11"), listpack(repeated("01 01", 400)))));
 
@@ -154,7 +154,7 @@ class ExpandingDumpTest {
     }
 
     @Test
-    void streamEntryNeedsTheHeapOfItsXadd() {
+    void streamEntryNeedsEnoughHeapToBeReplayedAsXadd() {
         var others = HeapBudget.COMMANDS.openAccount();
         others.charge(others.bytesMax() - ENTRIES);
         try (var node = new ModelNode()) {

@@ -30,7 +30,7 @@ class FewDescriptorsTest {
     private Path directory;
 
     @Test
-    void clientsLeaveEnoughForFiles() throws IOException {
+    void clientsLeaveEnoughDescriptorsForFiles() throws IOException {
         var idle = new ArrayList<RespClient>();
         try (var node = start(List.of(), "--appendonly", "yes");
                 var peer = new RespClient(node.port)) {
@@ -57,7 +57,7 @@ class FewDescriptorsTest {
     /// With a memory limit, the node keeps a descriptor for each of these clients until it has read its reply.
     @Test
     @EnabledOnOs(OS.LINUX)
-    void closedClientsOfTheUnixSocketLeaveEnoughForOthers() throws IOException {
+    void closedUnixSocketClientsLeaveDescriptorsForOthers() throws IOException {
         var address = UnixDomainSocketAddress.of(directory.resolve("s"));
         var closed = new ArrayList<SocketChannel>();
         var limit = List.of("-Dredpoll.memory-limit=" + (256 << 20));

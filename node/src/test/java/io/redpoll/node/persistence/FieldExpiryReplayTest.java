@@ -31,7 +31,7 @@ class FieldExpiryReplayTest {
     }
 
     @Test
-    void aReplayLeavesTheSameFieldsAndTimes() throws IOException {
+    void replayRestoresTheSameFieldsAndTtls() throws IOException {
         var random = new SplittableRandom(Seed.get());
         Map<String, String> before;
         try (var node = node();

@@ -56,7 +56,7 @@ class FilesOfOtherServersTest {
     }
 
     @Test
-    void fieldThatValkeyLetsExpireTooLateGetsTheLatestTime() throws IOException {
+    void valkeyFieldExpiryAboveTheMaximumIsClamped() throws IOException {
         var file = new StringBuilder();
         var words = List.of("HSETEX", "h", "PXAT", Long.toString(1L << 62), "FIELDS", "1", "f", "v");
         words.forEach(word -> file.append("$%d\r\n%s\r\n".formatted(word.length(), word)));
@@ -89,7 +89,7 @@ class FilesOfOtherServersTest {
 
     @ParameterizedTest
     @CsvSource({"auto,REDIS0010", "12,REDIS0012", "80,VALKEY080"})
-    void aVersionWithTheTimesOfFieldsKeepsThem(String version, String header) throws IOException {
+    void newerRdbVersionKeepsFieldTtls(String version, String header) throws IOException {
         install("redis-8.6");
         try (var node = start("--rdb-version", version);
                 var client = new RespClient(node.port())) {
@@ -106,7 +106,7 @@ class FilesOfOtherServersTest {
     /// Fields that have expired must not come back.
     @ParameterizedTest
     @CsvSource({"10,REDIS0010", "11,REDIS0011"})
-    void anOlderVersionHasNoTimesOfFields(String version, String header) throws IOException {
+    void olderRdbVersionDropsFieldTtls(String version, String header) throws IOException {
         install("redis-8.6");
         try (var node = start("--rdb-version", version);
                 var client = new RespClient(node.port())) {

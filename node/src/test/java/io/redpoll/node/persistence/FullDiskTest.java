@@ -34,12 +34,12 @@ class FullDiskTest {
     private SmallDisk disk;
 
     @BeforeEach
-    void mount() {
+    void mountSmallDisk() {
         disk = new SmallDisk(directory, 3);
     }
 
     @AfterEach
-    void unmount() {
+    void unmountSmallDisk() {
         disk.close();
     }
 

@@ -77,7 +77,7 @@ class HostileClientsTest {
     private Path directory;
 
     @Test
-    void noCallDamagesTheNode() throws Exception {
+    void noCommandDamagesTheNode() throws Exception {
         try (var master = start("master");
                 var replica = start("replica", "--replicaof", "127.0.0.1 " + master.port)) {
             List<byte[]> dumps;

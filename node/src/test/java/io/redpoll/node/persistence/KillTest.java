@@ -38,7 +38,7 @@ class KillTest {
     private int[] least = new int[CLIENTS];
 
     @Test
-    void withAlwaysNothingAcknowledgedIsMissing() throws IOException {
+    void appendfsyncAlwaysLosesNoAcknowledgedWrite() throws IOException {
         for (int round = 1; round <= KILLS; round++) {
             roundOfLog(round, new Random(Seed.of(round)), "always", 20, 200);
         }
@@ -47,7 +47,7 @@ class KillTest {
 
     @Test
     @Rotates
-    void withEverysecTheLastSecondMayBeMissing() throws IOException {
+    void appendfsyncEverysecMayLoseTheLastSecond() throws IOException {
         for (int round = 1; round <= KILLS / 6; round++) {
             roundOfLog(round, new Random(Seed.of(-round)), "everysec", 900, 600);
         }

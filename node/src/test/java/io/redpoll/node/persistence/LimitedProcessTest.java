@@ -40,14 +40,14 @@ class LimitedProcessTest {
     private RespClient client;
 
     @BeforeEach
-    void start(@TempDir Path directory) throws IOException {
+    void startNode(@TempDir Path directory) throws IOException {
         node = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--enable-debug-command", "yes");
         client = new RespClient(node.port);
         assertEquals("+OK", client.ask("SET precious 1"));
     }
 
     @AfterEach
-    void nodeIsUnharmed() throws IOException {
+    void assertNodeIsUnharmed() throws IOException {
         try (var running = node;
                 var last = client) {
             for (var other : others) {
@@ -60,7 +60,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void evictsBeforeAMaxmemoryThatDoesNotFit() throws IOException {
+    void nodeEvictsEarlyIfMaxmemoryExceedsTheProcessLimit() throws IOException {
         client.ask("CONFIG SET maxmemory 10gb maxmemory-policy volatile-lru");
 
         for (int i = 0; i < 3_000; i++) {
@@ -257,7 +257,7 @@ class LimitedProcessTest {
                 "local function f() local u = {[big()] = 1}"
                         + " table.foreach(u, function(k) u[k] = nil k = nil u.a = 1 f() end) end f()"
             })
-    void valuesThatAScriptCannotReadAnyMoreCountWhileTheyAreKept(String step) throws IOException {
+    void hiddenButRetainedValuesCountTowardsScriptMemory(String step) throws IOException {
         var reply = client.ask("EVAL \"local t, wrap, yield = {}, coroutine.wrap, coroutine.yield"
                 + " local pattern = string.rep('[a]?', 3e4) local function big() return string.rep('x', 1e6) end"
                 + " for i = 1, 1000 do " + step + " end\" 0");
@@ -281,7 +281,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void registeredFunctionsCountWhileTheirLibraryLoads() throws IOException {
+    void registeredFunctionsCountTowardsMemoryDuringTheLoad() throws IOException {
         var reply = client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal s = 'x' for i = 1, 20 do s = s .. s end"
                 + " for i = 1, 200 do local k = s .. i redis.register_function('f' .. i, function() return k end)"
                 + " end\"");
@@ -289,7 +289,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void argumentsThatALibraryKeepsCount() throws IOException {
+    void argumentsKeptByALibraryCountTowardsItsMemory() throws IOException {
         client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal t = {}"
                 + " redis.register_function('f', function(_, a) t[#t + 1] = a[1] end)\"");
         for (int i = 0; i < 5; i++) {
@@ -300,7 +300,7 @@ class LimitedProcessTest {
 
     /// The running function sees only the end of the list that it extends.
     @Test
-    void refusedAllocationsDoNotRenewTheMemoryOfAScript() throws IOException {
+    void refusedAllocationsDoNotResetAScriptsMemoryCount() throws IOException {
         int limit = 8_000_000;
         assertEquals("+OK", client.ask("CONFIG SET script-memory-limit " + limit));
         client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal head = {} local tail = head"
@@ -346,7 +346,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void fieldNameThatRestoredEntriesShareCountsForEach() throws IOException {
+    void restoreChargesASharedFieldNameForEachStreamEntry() throws IOException {
         var nameOf4Mib = "f000004000" + "78".repeat(4 << 20) + "02808085";
         var chunk = new StringBuilder("3f0100010101" + nameOf4Mib + "0001");
         for (int ms = 1; ms <= 63; ms++) {
@@ -367,7 +367,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void variablesOfALibraryCountAfterATailCall() throws IOException {
+    void libraryVariablesCountTowardsMemoryAfterATailCall() throws IOException {
         client.ask("CONFIG SET script-memory-limit 4000100");
         client.ask("FUNCTION LOAD \"#!lua name=l\\nlocal t = {}"
                 + " local function g() local a, b, c, d, e, f = 1, 1, 1, 1, 1, 1 pcall(string.rep, 'x', 4e6) end"
@@ -418,7 +418,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void spareRoomOfATransactionIsCounted() throws IOException {
+    void unusedCapacityOfATransactionBufferIsCharged() throws IOException {
         var queueing = connect();
         var id = queueing.ask("CLIENT ID").substring(1);
         queueing.ask("MULTI");

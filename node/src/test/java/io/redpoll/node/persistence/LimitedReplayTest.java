@@ -88,7 +88,7 @@ class LimitedReplayTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 500, 3_000, 8_000})
-    void hyperLogLogsHaveTheSameBytesWithAnotherLimit(int sparseBytesMax) throws IOException {
+    void hyperLogLogsReplayToTheSameBytesWithAnotherLimit(int sparseBytesMax) throws IOException {
         var digest = "EVAL \"local s = '' for _, k in ipairs(redis.call('SORT', 'keys', 'ALPHA')) do"
                 + " s = redis.sha1hex(s .. redis.call('GET', k)) end return s\" 0";
         String expected;
@@ -213,7 +213,7 @@ class LimitedReplayTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"yes", "no"})
-    void restartsWithoutTheRaisedLimitOfAnEncoding(String appendOnly) throws IOException {
+    void nodeRestartsAfterAnEncodingLimitIsLoweredAgain(String appendOnly) throws IOException {
         try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", appendOnly);
                 var client = new RespClient(master.port)) {
             client.ask("CONFIG SET stream-node-max-bytes 0 appendfsync always");
@@ -254,7 +254,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void noEntryBecomesPendingFarAboveMaxmemory() throws IOException {
+    void xreadgroupIsRefusedFarAboveMaxmemory() throws IOException {
         writeFile(Stream.of(
                 "XADD s 1 f v", "XGROUP CREATE s g 0", "XGROUP CREATECONSUMER s g c", "SETRANGE k 88000000 x"));
 

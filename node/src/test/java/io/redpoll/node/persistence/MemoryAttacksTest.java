@@ -36,7 +36,7 @@ class MemoryAttacksTest {
     private RespClient attacker;
 
     @BeforeEach
-    void start(@TempDir Path directory) throws IOException {
+    void startNode(@TempDir Path directory) throws IOException {
         node = new NodeProcess(
                 directory, directory.resolve("node.log"), NodeProcess.launchCommand(), "--maxmemory", "" + MAXMEMORY);
         attacker = connect();
@@ -44,7 +44,7 @@ class MemoryAttacksTest {
     }
 
     @AfterEach
-    void nodeIsUnharmed() throws IOException {
+    void assertNodeIsUnharmed() throws IOException {
         try {
             assertEquals(":2", connect().ask("INCR precious"));
         } finally {
@@ -56,7 +56,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void longChannelNameThatManyPatternsMatch() throws IOException {
+    void survivesALongChannelNameThatManyPatternsMatch() throws IOException {
         for (int i = 0; i < 24; i++) {
             var subscriber = connect();
             subscriber.send("PSUBSCRIBE" + repeat(500, n -> " " + "?".repeat(n) + "*"));
@@ -69,7 +69,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void largeMessagesThatOneScriptPublishes() throws IOException {
+    void survivesLargeMessagesPublishedByOneScript() throws IOException {
         for (int i = 1; i <= 24; i++) {
             connect().ask("SUBSCRIBE " + i);
         }
@@ -85,7 +85,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void subscribersThatFillTheProcessAndDoNotRead() throws IOException {
+    void survivesManySubscribersThatDoNotRead() throws IOException {
         int subscribers = 200;
         for (int i = 0; i < subscribers; i++) {
             connect().ask("SUBSCRIBE " + i);
@@ -99,7 +99,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void largeEntryForManyBlockedClients() throws IOException {
+    void survivesALargeEntryForManyBlockedClients() throws IOException {
         // This leaves the buffers their lowest limit, and puts the ceiling out of reach.
         assertEquals("+OK", attacker.ask("CONFIG SET maxmemory 1000000gb"));
         for (int i = 0; i < 200; i++) {
@@ -114,7 +114,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void librariesThatKeepLargeVariables() throws IOException {
+    void survivesLibrariesThatKeepLargeVariables() throws IOException {
         for (int i = 0; i < 12; i++) {
             load(
                     i,
@@ -132,7 +132,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void manyLibrariesThatKeepSmallVariables() throws IOException {
+    void survivesManyLibrariesThatKeepSmallVariables() throws IOException {
         for (int i = 0; i < 600; i++) {
             load(
                     i,
@@ -151,7 +151,7 @@ class MemoryAttacksTest {
                 "for i = 1, 99 do redis.register_function{function_name = 'f' .. i, callback = f, description = s} end",
                 "for i = 1, 99 do t[i] = s end redis.register_function{function_name = 'f', callback = f, flags = t}"
             })
-    void libraryThatRegistersALongTextManyTimes(String code) throws IOException {
+    void survivesALibraryThatRegistersALongTextManyTimes(String code) throws IOException {
         var reply = load(0, "local f, t, s = function() end, {}, 'x' for i = 1, 24 do s = s .. s end " + code);
 
         assertTrue(reply.startsWith("-ERR Error registering functions"), reply);
@@ -159,7 +159,7 @@ class MemoryAttacksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"error(s)", "return {err = s}", "return {ok = s}", "return {{big_number = s}}"})
-    void scriptsThatEndWithALongText(String end) throws IOException {
+    void survivesScriptsThatEndWithALongText(String end) throws IOException {
         var callers = new ArrayList<RespClient>();
         for (int i = 0; i < 4; i++) {
             callers.add(connect());
@@ -172,7 +172,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void trackingOfLongKeys() throws IOException {
+    void survivesTrackingOfLongKeys() throws IOException {
         attacker.ask("HELLO 3");
         attacker.ask("CLIENT TRACKING ON");
 
@@ -184,7 +184,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void trackingOfManyKeys() throws IOException {
+    void survivesTrackingOfManyKeys() throws IOException {
         attacker.ask("CLIENT TRACKING ON");
 
         for (int i = 0; i < 80; i++) {
@@ -196,7 +196,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void transactionThatWritesFarMoreThanMaxmemory() throws IOException {
+    void survivesATransactionThatWritesFarMoreThanMaxmemory() throws IOException {
         attacker.ask("MULTI");
         for (int i = 0; i < 12; i++) {
             attacker.ask("SETRANGE k" + i + " 90000000 x");
@@ -206,7 +206,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void scriptThatWritesFarMoreThanMaxmemory() throws IOException {
+    void survivesAScriptThatWritesFarMoreThanMaxmemory() throws IOException {
         assertRefusedInTime(attacker.ask("EVAL \"redis.call('SETRANGE', 'k', 9e6, 'x')"
                 + " for i = 0, 99 do redis.call('COPY', 'k', 'k' .. i) end\" 0"));
     }

@@ -17,9 +17,9 @@ class OverwrittenRecordsTest {
         long bytes;
 
         @Override
-        public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+        public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
             if (key.is("large")) {
-                CompletableFuture.runAsync(() -> add(records.ofSmallValues(), "small"))
+                CompletableFuture.runAsync(() -> add(records.smallValueSink(), "small"))
                         .orTimeout(20, TimeUnit.SECONDS)
                         .join();
             }
@@ -27,17 +27,17 @@ class OverwrittenRecordsTest {
         }
 
         @Override
-        public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
+        public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {}
     }
 
     private static void add(SnapshotSink sink, String key) {
-        sink.string(0, Slice.of(key), Slice.of("value"), 0, 0);
+        sink.onString(0, Slice.of(key), Slice.of("value"), 0, 0);
     }
 
     @Test
     void aSmallValueDoesNotWaitForALargeOne() {
-        add(records.ofLargeValues(), "large");
+        add(records.largeValueSink(), "large");
 
-        assertEquals(10, records.size());
+        assertEquals(10, records.totalPendingBytes());
     }
 }

@@ -41,17 +41,17 @@ class PieceQueueTest {
                     assertEquals(removed++, piece.getInt(0));
                     piece.release();
                 }
-                assertEquals((long) count * PIECE_BYTES, queue.size());
-                assertFalse(Files.exists(TemporaryFile.in(directory, "", "rdb")));
+                assertEquals((long) count * PIECE_BYTES, queue.totalBytes());
+                assertFalse(Files.exists(TemporaryFile.pathIn(directory, "", "rdb")));
             }
         }
     }
 
     @Test
-    void largePieceKeepsItsRoomUntilItIsFilled() {
+    void largePieceKeepsItsMemoryReservedUntilItIsQueued() {
         var ceiling = new MemoryCeiling(256 << 20, () -> 150 << 20, () -> 0);
         try (var queue = new PieceQueue(directory, "", ceiling)) {
-            queue.reserve(40 << 20);
+            queue.reserveMemoryFor(40 << 20);
             assertFalse(ceiling.tryReserve(40 << 20));
 
             queue.add(Unpooled.directBuffer());

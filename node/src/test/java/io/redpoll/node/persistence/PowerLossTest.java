@@ -66,7 +66,7 @@ class PowerLossTest {
     }
 
     @Test
-    void withAlwaysNothingAcknowledgedIsMissing() throws IOException {
+    void appendfsyncAlwaysLosesNoAcknowledgedWrite() throws IOException {
         for (int round = 1; round <= ROUNDS; round++) {
             var random = new Random(Seed.of(round));
             round(round, random, "always", TimeUnit.MILLISECONDS.toNanos(10 + random.nextInt(150)));
@@ -75,7 +75,7 @@ class PowerLossTest {
     }
 
     @Test
-    void withEverysecTheLastSecondMayBeMissing() throws IOException {
+    void appendfsyncEverysecMayLoseTheLastSecond() throws IOException {
         for (int round = 1; round <= Math.max(1, ROUNDS / 10); round++) {
             var random = new Random(Seed.of(-round));
             round(round, random, "everysec", TimeUnit.MILLISECONDS.toNanos(1100 + random.nextInt(1200)));
@@ -85,7 +85,7 @@ class PowerLossTest {
 
     /// Without an append-only file.
     @Test
-    void aSaveThatEndsAtAnyOperationLeavesTheOldFileOrTheNew() throws IOException {
+    void saveInterruptedAtAnyPointLeavesTheOldOrTheNewFile() throws IOException {
         var old = new MemoryDisk();
         try (var node = startSaving(old);
                 var peer = new RespClient(node.port())) {

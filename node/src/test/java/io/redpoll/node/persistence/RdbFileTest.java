@@ -146,7 +146,7 @@ class RdbFileTest {
     }
 
     @Test
-    void flushDuringASaveLeavesAFileWithTheDataAfterIt() throws IOException {
+    void flushDuringASaveLeavesAFileWithThePostFlushData() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             peer.ask("DEBUG POPULATE 50000");
@@ -259,7 +259,7 @@ class RdbFileTest {
     }
 
     @Test
-    void cancelledBgsaveIsNoFailure() throws IOException {
+    void cancelledBgsaveDoesNotCountAsAFailure() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             assertEquals("-ERR Background saving is currently not in progress or scheduled", peer.ask("BGSAVE CANCEL"));
@@ -374,7 +374,7 @@ class RdbFileTest {
     }
 
     @Test
-    void theAppendOnlyFileCanBeSwitchedOnWhileSuchARewriteRuns() throws IOException {
+    void appendonlyCanBeEnabledDuringAManualRewrite() throws IOException {
         try (var node = node();
                 var peer = new RespClient(node.port())) {
             for (int i = 0; i < KEYS; i++) {

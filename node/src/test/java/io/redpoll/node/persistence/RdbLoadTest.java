@@ -74,7 +74,7 @@ class RdbLoadTest {
     }
 
     @AfterEach
-    void nothingLeaks() {
+    void assertNothingLeaks() {
         keyspace.close();
         assertEquals(before, SLAB.exactUsedBytes(), "leaked");
     }
@@ -176,7 +176,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void formsOfOlderVersionsAreRead() throws IOException {
+    void encodingsOfOlderVersionsAreRead() throws IOException {
         // a zipmap, with an unused byte after the value
         int[] zipmap = {1, 1, 'f', 1, 1, 'v', 0, 0xff};
         // a ziplist: size, last entry, count, then "a" and 12
@@ -199,7 +199,7 @@ class RdbLoadTest {
 
     /// A replay would otherwise find the key expired.
     @Test
-    void expiryTimeZeroIsAfterTheTimeOfAReplay() throws IOException {
+    void keyWithExpiryTimeZeroIsNotExpiredDuringReplay() throws IOException {
         load(bytes("REDIS0003", 0xfe, 0, 0xfd, 0, 0, 0, 0, 1, 1, "l", 1, 1, "v", 0xff), false, keyspace, false);
 
         var access = keyspace.openAccess();
@@ -294,8 +294,8 @@ class RdbLoadTest {
                 keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
             assertTrue(cut.run());
-            rdb.end();
-            var piece = Objects.requireNonNull(rdb.take());
+            rdb.writeTrailer();
+            var piece = Objects.requireNonNull(rdb.takePiece());
             long checksum = Crc64.of(0, piece.memoryAddress(), piece.readableBytes());
             out.writeBytes(ByteBufUtil.getBytes(piece));
             piece.release();
@@ -382,7 +382,7 @@ class RdbLoadTest {
             take(rdb, out); // the beginning of the value
             assertTrue(cut.run());
             takeAll(rdb, out);
-            rdb.end();
+            rdb.writeTrailer();
             takeAll(rdb, out);
         }
         out.writeBytes(new byte[8]);
@@ -401,13 +401,13 @@ class RdbLoadTest {
     }
 
     private static void takeAll(RdbSnapshotEncoder rdb, ByteArrayOutputStream out) {
-        while (rdb.size() > 0) {
+        while (rdb.pendingBytes() > 0) {
             take(rdb, out);
         }
     }
 
     private static void take(RdbSnapshotEncoder rdb, ByteArrayOutputStream out) {
-        var piece = Objects.requireNonNull(rdb.take());
+        var piece = Objects.requireNonNull(rdb.takePiece());
         assertTrue(piece.readableBytes() < 18 << 20, piece.readableBytes() + " bytes in one piece");
         out.writeBytes(ByteBufUtil.getBytes(piece));
         piece.release();

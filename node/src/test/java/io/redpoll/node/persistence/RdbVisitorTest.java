@@ -67,7 +67,7 @@ class RdbVisitorTest {
     }
 
     @Test
-    void equalValuesHaveTheSameDigestInEveryForm() throws IOException {
+    void equalValuesHaveTheSameDigestInEveryEncoding() throws IOException {
         var digests = digests(
                 new ArrayList<>(),
                 file(

@@ -42,7 +42,7 @@ class RestartTest {
 
     /// The journal has the SPOP as one record with a million arguments.
     @Test
-    void aMillionPoppedMembersAreReadAgain() throws IOException {
+    void spopOfAMillionMembersIsReplayedAfterARestart() throws IOException {
         try (var node = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");
                 var peer = new RespClient(node.port)) {
             peer.ask("EVAL \"for i = 1, 1100 do local t = {} for j = 1, 1000 do t[j] = i * 1000 + j end"
@@ -58,7 +58,7 @@ class RestartTest {
 
     /// Until the append-only file is rewritten, the one on disk has the data from before the replication.
     @Test
-    void aNodeStoppedRightAfterItGotItsDataHasIt() throws IOException {
+    void nodeStoppedRightAfterReceivingItsDataKeepsIt() throws IOException {
         var fresh = Files.createDirectories(directory.resolve("fresh"));
         try (var old = new NodeProcess(Files.createDirectories(directory.resolve("old")));
                 var source = new RespClient(old.port);
@@ -79,7 +79,7 @@ class RestartTest {
     }
 
     @Test
-    void settingsThatChangeWhileTheDataLoadsLeaveTheFileWhole() throws IOException, InterruptedException {
+    void configChangesDuringTheLoadLeaveTheFileIntact() throws IOException, InterruptedException {
         var script = "for i = 1, 30000000 do end redis.call('SET', 'b', 1)";
         Files.writeString(
                 directory.resolve("appendonly.aof"),

@@ -97,7 +97,7 @@ class RetainedHeapTest {
 
     /// CLIENT ID keeps the transaction on the event loop.
     @Test
-    void eventLoopKeepsNoSourcesOfItsLastCommand(@TempDir Path directory) throws Exception {
+    void eventLoopDoesNotRetainSourceKeysOfItsLastCommand(@TempDir Path directory) throws Exception {
         int sources = 600_000;
         var bitop = "*" + (3 + sources) + "\r\n$5\r\nBITOP\r\n$2\r\nOR\r\n" + "$1\r\nk\r\n".repeat(1 + sources);
         try (var node = new NodeProcess(directory);

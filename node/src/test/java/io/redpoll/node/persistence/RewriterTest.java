@@ -107,7 +107,7 @@ class RewriterTest {
                             rewriter,
                             snapshots,
                             config()::directory)
-                    .throughAppendOnlyFile();
+                    .reloadViaAppendOnlyFile();
         }
     }
 
@@ -145,10 +145,10 @@ class RewriterTest {
             assertThrows(IllegalStateException.class, () -> recovery.reloader().rollBackTo(cut));
 
             assertEquals(List.of(), fatalErrors);
-            assertTrue(recovery.missingWrites().any());
+            assertTrue(recovery.missingWrites().hasAny());
             assertThrows(IOException.class, recovery.missingWrites()::beforeBecomingMaster);
-            assertTrue(recovery.file().isAppendOnly(), "the next full resynchronization writes a file");
-            assertTrue(new ShutdownRewrite(recovery, rewriter).await(false));
+            assertTrue(recovery.appendOnlyFile().isAppendOnly(), "the next full resynchronization writes a file");
+            assertTrue(new ShutdownRewrite(recovery, rewriter).awaitCompleteFile(false));
         }
         try (var restarted = recovery()) {
             assertEquals(
@@ -161,12 +161,12 @@ class RewriterTest {
         try (var recovery = recovery()) {
             recovery.start((_, _) -> {});
             write();
-            beforeNewKeyspace = () -> assertDoesNotThrow(
-                    () -> recovery.file().configure(JournalConfigs.in("/data").build()));
+            beforeNewKeyspace = () -> assertDoesNotThrow(() -> recovery.appendOnlyFile()
+                    .configure(JournalConfigs.in("/data").build()));
 
             reload(recovery, new SnapshotStarter(keyspace, journal.file()));
 
-            assertFalse(recovery.file().isAppendOnly());
+            assertFalse(recovery.appendOnlyFile().isAppendOnly());
         }
     }
 
@@ -176,14 +176,15 @@ class RewriterTest {
         try (var recovery = recovery()) {
             assertThrows(IOException.class, () -> reload(recovery, new SnapshotStarter(keyspace, journal.file())));
 
-            assertFalse(recovery.file().isAppendOnly());
+            assertFalse(recovery.appendOnlyFile().isAppendOnly());
         }
     }
 
     @Test
     void promotionWaitsForAReload() throws Exception {
         var snapshots = new SnapshotStarter(keyspace, journal.file());
-        var promotion = Thread.ofPlatform().unstarted(() -> snapshots.exclusively(() -> journal.begin(2, "sentinel")));
+        var promotion =
+                Thread.ofPlatform().unstarted(() -> snapshots.runExclusively(() -> journal.begin(2, "sentinel")));
         try (var recovery = recovery()) {
             recovery.start((_, _) -> {});
             write();
@@ -228,13 +229,13 @@ class RewriterTest {
             elapsedNs += MINUTE_NS;
             attempt(rewriter, recovery);
             assertEquals(5, increments(), "held back for twice as long");
-            assertTrue(rewriter.lastFailed());
+            assertTrue(rewriter.hasLastRewriteFailed());
             assertEquals(4, rewriter.consecutiveFailures());
             elapsedNs += MINUTE_NS;
             disk.failFiles("");
             attempt(rewriter, recovery);
             assertEquals(1, increments());
-            assertFalse(rewriter.lastFailed());
+            assertFalse(rewriter.hasLastRewriteFailed());
             assertEquals(0, rewriter.consecutiveFailures());
         }
     }
@@ -250,11 +251,11 @@ class RewriterTest {
             }
             disk.failFiles("");
 
-            recovery.file().configure(JournalConfigs.in("/data").build());
-            recovery.file().configure(config());
+            recovery.appendOnlyFile().configure(JournalConfigs.in("/data").build());
+            recovery.appendOnlyFile().configure(config());
             rewriter.requestIfDue();
 
-            Await.until("the file is valid", recovery.file()::isFileComplete);
+            Await.until("the file is valid", recovery.appendOnlyFile()::isFileComplete);
         }
     }
 
@@ -267,11 +268,11 @@ class RewriterTest {
             journal.resetTo(1_000, EpochTable.EMPTY);
             var shutdown = new ShutdownRewrite(recovery, rewriter);
             disk.failFiles("base");
-            assertFalse(shutdown.await(false));
-            assertTrue(shutdown.await(true), "forced");
+            assertFalse(shutdown.awaitCompleteFile(false));
+            assertTrue(shutdown.awaitCompleteFile(true), "forced");
             disk.failFiles("");
-            assertTrue(shutdown.await(false));
-            assertTrue(recovery.file().isFileComplete());
+            assertTrue(shutdown.awaitCompleteFile(false));
+            assertTrue(recovery.appendOnlyFile().isFileComplete());
             Await.until("the position is durable", () -> journal.file().durable() == 1_000);
         }
     }
@@ -282,13 +283,13 @@ class RewriterTest {
                 var rewriter = rewriter(recovery)) {
             recovery.start((_, _) -> {});
             synchronized (disk) { // the first rewrite cannot end meanwhile
-                rewriter.request();
+                rewriter.requestRewrite();
                 Await.until("the first rewrite has begun", () -> !rewriter.isRequested());
-                rewriter.requestNew();
+                rewriter.requestFreshRewrite();
             }
             Await.until("the first rewrite has ended", () -> !rewriter.isRunning());
             rewriter.requestIfDue();
-            Await.until("the second rewrite has ended", () -> rewriter.count() == 2);
+            Await.until("the second rewrite has ended", () -> rewriter.completedCount() == 2);
         }
     }
 
@@ -298,18 +299,18 @@ class RewriterTest {
                 var rewriter = rewriter(recovery)) {
             recovery.start((_, _) -> {});
             disk.failFiles("base");
-            rewriter.requestNew();
-            Await.until("it has failed", () -> rewriter.lastFailed() && !rewriter.isRunning());
+            rewriter.requestFreshRewrite();
+            Await.until("it has failed", () -> rewriter.hasLastRewriteFailed() && !rewriter.isRunning());
             disk.failFiles("");
 
             rewriter.requestIfDue();
 
-            Await.until("it has succeeded", () -> rewriter.count() == 1);
+            Await.until("it has succeeded", () -> rewriter.completedCount() == 1);
         }
     }
 
     @Test
-    void thePauseAfterManyUnfinishedRewritesOutlastsARestart() throws Exception {
+    void backoffAfterUnfinishedRewritesSurvivesARestart() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
             recovery.start((_, _) -> {});
@@ -325,14 +326,14 @@ class RewriterTest {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
             recovery.start((_, _) -> {});
-            rewriter.requestNew();
-            assertTrue(rewriter.mustPause());
-            assertEquals(0, rewriter.count());
+            rewriter.requestFreshRewrite();
+            assertTrue(rewriter.isRateLimited());
+            assertEquals(0, rewriter.completedCount());
 
             elapsedNs += MINUTE_NS;
             rewriter.requestIfDue();
-            Await.until("the files are replaced", () -> rewriter.count() == 1);
-            assertFalse(rewriter.mustPause());
+            Await.until("the files are replaced", () -> rewriter.completedCount() == 1);
+            assertFalse(rewriter.isRateLimited());
         }
     }
 
@@ -346,7 +347,7 @@ class RewriterTest {
 
     private void attempt(Rewriter rewriter, Recovery recovery) {
         write();
-        var writer = Objects.requireNonNull(recovery.file().writer());
+        var writer = Objects.requireNonNull(recovery.appendOnlyFile().writer());
         Await.until("a rewrite is due", writer::isRewriteDue);
         rewriter.requestIfDue();
         Await.until("it has ended", () -> !rewriter.isRunning() && !writer.isRewriting());

@@ -21,7 +21,7 @@ class StreamLoadTest {
     private Path directory;
 
     @Test
-    void entriesShareTheirNamesWhateverLimitsTheLoadHas() throws IOException {
+    void loadedEntriesShareFieldNamesRegardlessOfLimits() throws IOException {
         assertNoGrowthInRestart("no", client -> {
             client.ask("CONFIG SET stream-node-max-bytes 0 stream-node-max-entries 0");
             for (int i = 0; i < 200; i++) {
@@ -31,7 +31,7 @@ class StreamLoadTest {
     }
 
     @Test
-    void entriesShareTheNamesOfADeletedEntry() throws IOException {
+    void entriesShareTheFieldNamesOfADeletedEntry() throws IOException {
         assertNoGrowthInRestart("no", client -> {
             for (int i = 0; i < 400; i++) {
                 client.ask("XADD s 0-* " + (i % 4 < 3 ? LONG_NAME : "short") + " v");
@@ -107,7 +107,7 @@ class StreamLoadTest {
     }
 
     @Test
-    void repeatedShortNamesDoNotEndAChunkThatSharesALongOne() throws IOException {
+    void repeatedShortFieldNamesDoNotEndAChunkSharingALongName() throws IOException {
         assertNoGrowthInRestart("yes", client -> {
             for (int i = 0; i < 1_000; i++) {
                 var shortName = (i / 3 % 2 == 0 ? "x" : "y").repeat(14);

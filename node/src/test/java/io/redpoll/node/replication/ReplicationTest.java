@@ -269,14 +269,15 @@ class ReplicationTest {
         old.awaitSync(successor);
         assertEquals("1", old.call("GET k"));
         assertEquals("2", old.call("GET other"));
-        assertTrue(old.recovery.reloader().undoneBytes() > 0);
+        assertTrue(old.recovery.reloader().rolledBackBytes() > 0);
         try (var files = Files.list(directory.resolve("a"))) {
             var cut = files.filter(file -> file.getFileName().toString().startsWith("cut-1-"))
                     .toList();
             assertEquals(1, cut.size());
             assertTrue(Files.readString(cut.getFirst()).contains("lost"));
-            assertEquals(cut.getFirst().toString(), old.recovery.reloader().undoneFile());
-            assertEquals(old.recovery.reloader().undoneFile(), old.status().getUndoneFile());
+            assertEquals(cut.getFirst().toString(), old.recovery.reloader().rolledBackWritesFile());
+            assertEquals(
+                    old.recovery.reloader().rolledBackWritesFile(), old.status().getUndoneFile());
         }
         nodes.stop(old);
         var again = nodes.start("a", portA, AOF);

@@ -115,10 +115,11 @@ class StreamTimingTest {
             assertTrue(assertDoesNotThrow(() -> unread.read()).getWelcome().getFull());
             var hasPermit = new CompletableFuture<Boolean>();
 
-            connection().execute(() -> hasPermit.complete(assertDoesNotThrow(() -> snapshots.tryAcquire(30_000))));
+            connection()
+                    .execute(() -> hasPermit.complete(assertDoesNotThrow(() -> snapshots.tryAcquirePermit(30_000))));
 
             assertTrue(hasPermit.join());
-            snapshots.release();
+            snapshots.releasePermit();
         } finally {
             channel.shutdownNow();
         }

@@ -161,7 +161,7 @@ public final class TestNode implements AutoCloseable {
             var saver = new Saver(
                     () -> SnapshotConfig.of(config),
                     keyspaceConfig::policy,
-                    recovery::position,
+                    recovery::positionToSave,
                     List::of,
                     "7.2.4",
                     disk,

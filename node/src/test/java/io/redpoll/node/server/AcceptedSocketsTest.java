@@ -17,14 +17,14 @@ class AcceptedSocketsTest {
 
     @Test
     void socketsForABusyLoopAreBounded() {
-        var queued = HeapBudget.CLIENTS.openAccount(AcceptedSockets.QUEUED_BYTES);
+        var queued = HeapBudget.CLIENTS.openAccount(AcceptedSockets.QUEUED_SOCKET_BYTES);
         var sockets = new AcceptedSockets(10_000, queued, refusals::incrementAndGet);
         var acceptor = new EmbeddedChannel(sockets);
         var excess = new EmbeddedChannel();
         acceptor.writeInbound(new EmbeddedChannel(), excess);
         assertFalse(excess.isOpen());
         assertEquals(1, refusals.get());
-        sockets.registered(acceptor.readInbound());
+        sockets.onRegistered(acceptor.readInbound());
         assertEquals(0, queued.usedBytes());
     }
 
@@ -35,11 +35,11 @@ class AcceptedSocketsTest {
         var served = new ArrayList<Channel>();
         while (served.size() < 300 && acceptor.writeInbound(new EmbeddedChannel(new ChannelInboundHandlerAdapter()))) {
             served.add(acceptor.readInbound());
-            sockets.registered(served.getLast());
+            sockets.onRegistered(served.getLast());
         }
         assertEquals(100, served.size());
         assertTrue(served.getFirst().isOpen());
         assertTrue(acceptor.writeInbound(new EmbeddedChannel()));
-        sockets.registered(acceptor.readInbound());
+        sockets.onRegistered(acceptor.readInbound());
     }
 }

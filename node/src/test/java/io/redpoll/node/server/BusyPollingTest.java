@@ -46,7 +46,7 @@ class BusyPollingTest {
     }
 
     @Test
-    void zeroSwitchesPollingOff() throws Exception {
+    void pollTimeOfZeroDisablesPolling() throws Exception {
         pollUs = 0;
         assertEquals(REQUESTS, sleeps(1));
         assertEquals(0, polledUs);

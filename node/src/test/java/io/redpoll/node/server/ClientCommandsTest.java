@@ -100,7 +100,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void killClosesOthers() throws IOException {
+    void killClosesOtherClients() throws IOException {
         try (var node = TestServers.start();
                 var killer = new RespClient(node.port());
                 var victim = new RespClient(node.port());
@@ -119,7 +119,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void killByAddress() throws IOException {
+    void killClosesTheClientAtAnAddress() throws IOException {
         try (var node = TestServers.start();
                 var killer = new RespClient(node.port());
                 var victim = new RespClient(node.port())) {
@@ -250,7 +250,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void importSource() {
+    void importSourceNeedsImportMode() {
         transcriptOfOurs("""
             > CLIENT IMPORT-SOURCE OFF
             < +OK
@@ -260,7 +260,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void replyOff() {
+    void replyOffSuppressesAllReplies() {
         transcript("""
             > CLIENT REPLY OFF
             > SET a 1
@@ -273,7 +273,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void replySkip() {
+    void replySkipSuppressesTheNextReply() {
         transcript("""
             > CLIENT REPLY SKIP
             > SET a 1
@@ -332,7 +332,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void helpAndUnknownSubcommands() {
+    void helpIsShownAndUnknownSubcommandsAreRefused() {
         transcript("""
             > CLIENT HELP
             < [+CLIENT <subcommand> [<arg> [value] [opt] ...]. Subcommands are:, …

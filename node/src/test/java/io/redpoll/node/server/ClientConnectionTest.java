@@ -90,7 +90,7 @@ class ClientConnectionTest {
 
     private record Limits(int clientsMax) implements ServerLimits {
         @Override
-        public long idleSeconds() {
+        public long idleTimeoutSeconds() {
             return IDLE_SECONDS;
         }
 
@@ -100,8 +100,8 @@ class ClientConnectionTest {
         }
 
         @Override
-        public long queryBytesMax() {
-            return DEFAULT.queryBytesMax();
+        public long queryBufferBytesMax() {
+            return DEFAULT.queryBufferBytesMax();
         }
 
         @Override
@@ -168,7 +168,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void tlsRecordsOfOneReadShareATurn() throws NoSuchAlgorithmException {
+    void tlsRecordsOfOneReadShareOneEventLoopTurn() throws NoSuchAlgorithmException {
         var engine = SSLContext.getDefault().createSSLEngine();
         engine.setUseClientMode(false);
         var channel = connect(ServerLimits.DEFAULT, new SslHandler(engine));
@@ -184,7 +184,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void halfClosedClientWaitsOnlyForSomeSeconds() {
+    void halfClosedClientWaitsOnlyAFewSeconds() {
         var channel = connect(ServerLimits.DEFAULT);
         var connection = channel.pipeline().get(ClientConnection.class);
         channel.writeInbound(request());
@@ -201,7 +201,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void blockedClientIsReadAfterSomeSeconds() {
+    void readingFromABlockedClientResumesAfterAFewSeconds() {
         var channel = connect(ServerLimits.DEFAULT);
         var connection = channel.pipeline().get(ClientConnection.class);
         channel.writeInbound(request());
@@ -226,7 +226,7 @@ class ClientConnectionTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void clientIsReadAfterManyShortWaits(boolean isBlocked) {
+    void readingFromAClientResumesAfterManyShortWaits(boolean isBlocked) {
         var channel = connectAndHoldBack(isBlocked ? BLOCKED : () -> {});
 
         wakeForSixSeconds(channel);

@@ -49,7 +49,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void requestsThatWaitRunBeforeALaterProtocolError() throws IOException {
+    void waitingRequestsRunBeforeALaterProtocolError() throws IOException {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             peer.sendRaw("BLPOP list 0.01\r\nINCR n\r\n*1\r\n$x\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -330,7 +330,7 @@ class ClientLimitsTest {
 
     @Test
     @Rotates
-    void clientThatDoesNotReadWhichKeysHaveChangedGetsASummary() throws IOException {
+    void clientThatDoesNotReadInvalidationsGetsASummary() throws IOException {
         try (var node = TestServers.start();
                 var stalled = connectWithoutReading(node.port());
                 var other = new RespClient(node.port())) {

@@ -100,7 +100,7 @@ class ClientMemoryTest {
     @ParameterizedTest
     @EnumSource
     @Rotates
-    void clientThatHoldsMostIsClosed(Holding holding) throws IOException {
+    void clientThatUsesMostMemoryIsClosed(Holding holding) throws IOException {
         try (var other = new RespClient(NODE.port());
                 var greedy = new RespClient(NODE.port())) {
             assertEquals("+OK", other.ask("WATCH some keys"));
@@ -159,7 +159,7 @@ class ClientMemoryTest {
                 "XREADGROUP GROUP %s c STREAMS s >",
                 "HELLO 3 SETNAME %s",
             })
-    void longTextIsRefusedOrCut(String request) throws IOException {
+    void longTextIsRefusedOrTruncated(String request) throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             var reply = peer.ask(request.formatted(LONG_TEXT));
             assertTrue(reply.length() < 1000, () -> request + " gets " + reply.length() + " characters");
@@ -233,7 +233,7 @@ class ClientMemoryTest {
                 "MULTI|INCR n|HRANDFIELD h -99999999|EXEC",
                 "EVAL \"redis.call('INCR', 'n') return redis.call('HRANDFIELD', 'h', -99999999)\" 0",
             })
-    void longReplyEndsItsClientWhileItIsMade(String requests) throws IOException {
+    void clientIsClosedWhileItsOversizedReplyIsBuilt(String requests) throws IOException {
         try (var other = new RespClient(NODE.port());
                 var greedy = new RespClient(NODE.port())) {
             other.ask("SET n 0");

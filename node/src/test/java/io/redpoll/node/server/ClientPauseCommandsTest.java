@@ -61,7 +61,7 @@ class ClientPauseCommandsTest {
     }
 
     @Test
-    void aPauseOfWritesLetsScriptsThroughThatOnlyRead() throws IOException {
+    void aPauseOfWritesLetsReadOnlyScriptsThrough() throws IOException {
         try (var node = TestServers.start();
                 var pausing = new RespClient(node.port());
                 var reader = new RespClient(node.port());
@@ -88,7 +88,7 @@ class ClientPauseCommandsTest {
     }
 
     @Test
-    void aPauseOfAllEndsByItself() throws IOException {
+    void aPauseOfAllCommandsEndsAtItsTimeout() throws IOException {
         try (var node = TestServers.start();
                 var pausing = new RespClient(node.port());
                 var other = new RespClient(node.port())) {

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class ConnectionCommandsTest {
     @Test
-    void pingAndEcho() {
+    void pingAndEchoReturnTheirMessage() {
         transcript("""
             > PING
             < +PONG
@@ -32,7 +32,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void quitCloses() {
+    void quitClosesTheConnection() {
         transcript("""
             > QUIT
             < +OK
@@ -46,7 +46,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void select() {
+    void selectSwitchesTheDatabase() {
         transcript("""
             > SET a 0
             < +OK
@@ -176,7 +176,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void authWithoutPassword() {
+    void authNeedsAUsernameIfNoPasswordIsSet() {
         transcript("""
             > AUTH secret
             < -ERR AUTH <password> called without any password configured for the default user. Are you sure your configuration is correct?
@@ -251,7 +251,7 @@ class ConnectionCommandsTest {
     }
 
     @Test
-    void anUnknownCommandIsQuoted() {
+    void errorQuotesTheUnknownCommand() {
         transcript("""
             > NONSENSE
             < -ERR unknown command 'NONSENSE', with args beginning with:…
@@ -271,7 +271,7 @@ class ConnectionCommandsTest {
     /// A web page can make a browser send HTTP to a port of its own machine.
     @ParameterizedTest
     @ValueSource(strings = {"POST / HTTP/1.1\r\n", "GET / HTTP/1.1\r\nHost: localhost\r\n", "*1\r\n$4\r\npost\r\n"})
-    void httpEndsTheConnection(String request) throws IOException {
+    void httpRequestClosesTheConnection(String request) throws IOException {
         for (var directives : List.of(new String[0], new String[] {"--requirepass", "secret"})) {
             try (var node = TestServers.start(directives);
                     var page = new RespClient(node.port());

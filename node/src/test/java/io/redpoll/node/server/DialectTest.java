@@ -16,7 +16,7 @@ class DialectTest {
         "redis, redis, 8.6.0, 8.6.0, server_name:redpoll",
         "valkey, valkey, 9.1.0, 7.2.4, valkey_version:9.1.0",
     })
-    void clientsSeeTheServerThatTheyKnow(
+    void dialectSetsTheReportedServerNameAndVersion(
             String dialect, String server, String version, String redisVersion, String inInfo) throws IOException {
         try (var node = TestServers.start("--dialect", dialect);
                 var client = new RespClient(node.port())) {

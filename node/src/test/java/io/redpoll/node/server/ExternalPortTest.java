@@ -85,7 +85,7 @@ class ExternalPortTest {
     }
 
     @Test
-    void eachPortNamesAddressesThatItsClientsReachAlsoAfterAFailover() throws IOException {
+    void eachPortAnnouncesReachableAddressesEvenAfterAFailover() throws IOException {
         int onePort = Ports.take();
         int otherPort = Ports.take();
         var one = node("--cluster-external-port", "" + onePort, "--cluster-announce-client-ip", "one.example");
@@ -111,7 +111,7 @@ class ExternalPortTest {
 
     /// As in Valkey, which has no separate port for external clients.
     @Test
-    void allClientsAreToldTheAddressForClientsIfThereIsNoPortForThem() throws IOException {
+    void allClientsGetTheAnnouncedAddressWithoutAnExternalPort() throws IOException {
         var one = client(node().port());
         var other = client(node("--cluster-announce-client-ipv4", "10.1.2.3").port());
         assertEquals("+OK", other.ask("CONFIG SET cluster-announce-client-port 7001"));
@@ -124,7 +124,7 @@ class ExternalPortTest {
     }
 
     @Test
-    void clientsWithTlsAreToldPortsWithTls() throws IOException {
+    void tlsClientsAreToldTlsPorts() throws IOException {
         int port = Ports.take();
         int tlsPort = Ports.take();
         try (var server = new TlsServer(

@@ -59,7 +59,7 @@ class HalfCloseTest {
 
     /// The node does not read while MIGRATE waits for a silent server, and then must read again.
     @Test
-    void requestsBehindAWaitAreRead() throws IOException {
+    void requestsAfterAWaitingCommandAreRead() throws IOException {
         try (var node = TestServers.start();
                 var silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var wait = "SET k v\r\nMIGRATE 127.0.0.1 " + silent.getLocalPort() + " k 0 200\r\n";
@@ -73,7 +73,7 @@ class HalfCloseTest {
     /// With `tls-ciphersuites`, the JDK does the cryptography.
     @ParameterizedTest
     @ValueSource(strings = {"", "TLS_AES_256_GCM_SHA384"})
-    void requestsBeforeCloseNotifyRun(String suites) throws IOException {
+    void requestsSentBeforeTlsCloseNotifyAreRun(String suites) throws IOException {
         try (var server = new TlsServer(directory, "--tls-ciphersuites", suites);
                 var operator = server.operator();
                 var socket = server.socket(server.client())) {

@@ -72,7 +72,7 @@ class HeldRepliesTest {
     }
 
     @Test
-    void aClientThatWroteIsServedByTheReplicaThatItsNodeBecomes() throws Exception {
+    void aClientThatWroteIsStillServedAfterItsNodeBecomesAReplica() throws Exception {
         try (var master = TestServers.start();
                 var node = stalling.node(directory, "--appendfsync", "always");
                 var writer = new RespClient(node.port());
@@ -91,7 +91,7 @@ class HeldRepliesTest {
     }
 
     @Test
-    void waitaofEndsWithAnErrorWhenThereIsNoFileAnyMore() throws IOException {
+    void waitaofFailsWhenTheAppendOnlyFileIsGone() throws IOException {
         try (var node = stalling.node(directory, "--appendfsync", "no");
                 var waiting = new RespClient(node.port());
                 var operator = new RespClient(node.port());

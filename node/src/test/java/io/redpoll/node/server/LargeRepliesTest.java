@@ -66,7 +66,7 @@ class LargeRepliesTest {
                 "EVAL \"return redis.call('LPOP', KEYS[1], 10)\" 1 l"
             })
     @Rotates
-    void nothingIsRemovedIfTheClientCannotGetIt(String call) throws IOException {
+    void nothingIsRemovedIfTheReplyExceedsTheClientsLimit(String call) throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             fill(peer);
             peer.ask("SADD one " + "x".repeat(ELEMENTS * ELEMENT_BYTES));

@@ -30,7 +30,7 @@ class LoopReadBufferTest {
 
     /// The connection is accepted only when all bytes and the FIN have been sent.
     @Test
-    void closedConnectionIsReadInTurnsAndToItsEnd() throws Exception {
+    void closedConnectionIsReadToItsEndOverSeveralLoopTurns() throws Exception {
         assumeTrue(Epoll.isAvailable(), "epoll needs Linux");
         var loop = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
         var events = new BytesOfEachEvent();
@@ -53,7 +53,7 @@ class LoopReadBufferTest {
 
             var sizes = events.all.get(30, TimeUnit.SECONDS);
             assertEquals(SENT_BYTES, sizes.stream().mapToInt(Integer::intValue).sum());
-            assertTrue(sizes.stream().allMatch(bytes -> bytes <= LoopReadBuffer.BYTES), sizes::toString);
+            assertTrue(sizes.stream().allMatch(bytes -> bytes <= LoopReadBuffer.BUFFER_BYTES), sizes::toString);
         } finally {
             loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).sync();
         }

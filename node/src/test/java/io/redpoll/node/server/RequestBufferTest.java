@@ -16,8 +16,8 @@ class RequestBufferTest {
         input.compact(ByteBufAllocator.DEFAULT);
         long end = Objects.requireNonNull(input.get()).memoryAddress() + bytes;
 
-        assertNull(input.retain(end - bytes / 8, end));
-        var large = input.retain(end - bytes, end);
+        assertNull(input.retainSliceIfLarge(end - bytes / 8, end));
+        var large = input.retainSliceIfLarge(end - bytes, end);
         assertNotNull(large);
 
         large.release();

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class ServerCommandsTest {
     @Test
-    void dbsizeCountsAndFlushEmpties() {
+    void dbsizeCountsKeysAndFlushDeletesThem() {
         transcript("""
                 > DBSIZE
                 < :0
@@ -86,7 +86,7 @@ class ServerCommandsTest {
     }
 
     @Test
-    void timeIsTwoNumbers() {
+    void timeRepliesWithSecondsAndMicroseconds() {
         transcript("""
                 > TIME
                 < [$1…, $…]
@@ -94,7 +94,7 @@ class ServerCommandsTest {
     }
 
     @Test
-    void lastsaveIsATime() {
+    void lastsaveRepliesWithATimestamp() {
         transcript("""
                 > LASTSAVE
                 < :1…
@@ -102,7 +102,7 @@ class ServerCommandsTest {
     }
 
     @Test
-    void infoBySection() {
+    void infoReturnsTheRequestedSections() {
         transcript("""
                 > INFO cluster
                 < $# Cluster\\r\\ncluster_enabled:0\\r\\n

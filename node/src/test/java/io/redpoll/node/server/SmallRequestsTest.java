@@ -50,7 +50,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void commandOnManySetsNeedsLittleMemoryForEach() throws IOException {
+    void commandOnManySetsNeedsLittleMemoryPerSet() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("SADD small a");
             var many = " small".repeat(300_000);
@@ -128,7 +128,7 @@ class SmallRequestsTest {
                 "MIGRATE 127.0.0.1 1 \"\" 0 1000 KEYS%s"
             })
     @Rotates
-    void manyLongWordsAreNotCopied(String command) throws IOException {
+    void manyLongArgumentsAreNotCopied(String command) throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             assertEquals(
                     "-ERR the arguments are too long together for this command",

@@ -79,7 +79,7 @@ class TlsCertificateTest {
     /// The former files are used until the key matches the certificate, and if a file is damaged.
     @Test
     @Needs(TIME)
-    void wrongFilesAreNotUsed() throws Exception {
+    void certificateIsNotUsedUntilItsKeyMatches() throws Exception {
         try (var server = new TlsServer(directory);
                 var log = new LogWatch()) {
             var before = certificate(server);

@@ -79,13 +79,13 @@ class TlsHandshakesTest {
     }
 
     @Test
-    void withoutRoomTheOldestAndTheNewestHandshakesStay() throws Exception {
+    void oldestAndNewestHandshakesSurviveAMemoryShortage() throws Exception {
         configure();
         ceiling.setLimit(() -> FULL_BYTES);
 
-        channels.forEach(handshakes::accept);
+        channels.forEach(handshakes::startHandshake);
 
-        int half = TlsHandshakes.COUNT_MIN / 2;
+        int half = TlsHandshakes.ALWAYS_ADMITTED_COUNT / 2;
         assertEquals(
                 Stream.concat(channels.stream().limit(half), channels.stream().skip(100 - half))
                         .toList(),
@@ -93,9 +93,9 @@ class TlsHandshakesTest {
     }
 
     @Test
-    void handshakeThatGrowsWithoutRoomIsClosed() throws Exception {
+    void growingHandshakeIsClosedIfMemoryIsShort() throws Exception {
         configure();
-        channels.forEach(handshakes::accept);
+        channels.forEach(handshakes::startHandshake);
         channels.getFirst().writeInbound(Unpooled.wrappedBuffer(PARTIAL_RECORD));
 
         ceiling.setLimit(() -> FULL_BYTES);
@@ -109,7 +109,7 @@ class TlsHandshakesTest {
     void ticketsAndAShortFirstReplyAreSentInOnePiece() throws Exception {
         configure();
         var server = channels.getFirst();
-        handshakes.accept(server);
+        handshakes.startHandshake(server);
         connectTo(server);
 
         server.writeAndFlush(Unpooled.EMPTY_BUFFER); // as before an UPGRADE
@@ -131,7 +131,7 @@ class TlsHandshakesTest {
                 .limit(TlsHandshakes.GROWING_SESSIONS_MAX + 10)
                 .toList();
         for (var server : servers) {
-            handshakes.accept(server);
+            handshakes.startHandshake(server);
             connectTo(server);
         }
         return servers;
@@ -139,17 +139,17 @@ class TlsHandshakesTest {
 
     @Test
     @Needs(TIME)
-    void newestIdleSessionsAreClosedFarAboveTheCeiling() throws Exception {
+    void newestIdleSessionsAreClosedIfMemoryIsFarAboveTheCeiling() throws Exception {
         var servers = connectMany();
         ceiling.setLimit(() -> FULL_BYTES);
-        handshakes.closeIfOverfull();
+        handshakes.closeNewestIfOverCeiling();
         assertTrue(servers.stream().allMatch(Channel::isOpen));
 
         ceiling.addPromisedBytes(16 << 20);
-        servers.forEach(_ -> handshakes.closeIfOverfull());
+        servers.forEach(_ -> handshakes.closeNewestIfOverCeiling());
 
         assertEquals(
-                servers.subList(0, TlsHandshakes.COUNT_MIN),
+                servers.subList(0, TlsHandshakes.ALWAYS_ADMITTED_COUNT),
                 servers.stream().filter(Channel::isOpen).toList());
         servers.forEach(Channel::close);
     }
@@ -159,7 +159,7 @@ class TlsHandshakesTest {
     void manySessionsCannotGrowFarAboveTheCeiling() throws Exception {
         var servers = connectMany();
         var harmless = channels.getFirst();
-        handshakes.accept(harmless);
+        handshakes.startHandshake(harmless);
         var client = connectTo(harmless);
         ceiling.setLimit(() -> FULL_BYTES);
         ceiling.addPromisedBytes(16 << 20);
@@ -197,9 +197,9 @@ class TlsHandshakesTest {
     @Test
     void refusedHandshakeFreesItsEngineWithinTheRead() throws Exception {
         configure();
-        channels.forEach(handshakes::accept);
+        channels.forEach(handshakes::startHandshake);
         var channel = new EmbeddedChannel();
-        handshakes.accept(channel);
+        handshakes.startHandshake(channel);
         var engine = (ReferenceCounted) channel.pipeline().get(SslHandler.class).engine();
 
         ceiling.setLimit(() -> FULL_BYTES);
@@ -213,7 +213,7 @@ class TlsHandshakesTest {
     void sessionWithTooManyHandshakeBytesFreesItsEngineWithinTheRead() throws Exception {
         configure("--tls-ciphersuites", "TLS_AES_128_GCM_SHA256");
         var server = new EmbeddedChannel();
-        handshakes.accept(server);
+        handshakes.startHandshake(server);
         var engine = new WeakReference<>(server.pipeline().get(SslHandler.class).engine());
         var client = connectTo(server);
         var encryption = client.pipeline().get(SslHandler.class);
@@ -235,7 +235,7 @@ class TlsHandshakesTest {
     void invalidRecordsKeepNoReadBuffer(String suites, boolean isAfterCloseNotify) throws Exception {
         configure("--tls-ciphersuites", suites);
         var server = new EmbeddedChannel();
-        handshakes.accept(server);
+        handshakes.startHandshake(server);
         var client = connectTo(server);
         if (isAfterCloseNotify) {
             client.pipeline().get(SslHandler.class).closeOutbound();

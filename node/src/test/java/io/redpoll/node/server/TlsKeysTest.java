@@ -81,14 +81,14 @@ class TlsKeysTest {
         "RSASSA-PSS, rsa-pss -pkeyopt rsa_keygen_bits:2048",
         "EC, ec -pkeyopt ec_paramgen_curve:P-521"
     })
-    void serverAndClientMayHaveAKeyOfThisKind(String algorithm, String key) throws Exception {
+    void serverAndClientAcceptEachSupportedKeyType(String algorithm, String key) throws Exception {
         issue("leaf", key, "authority");
         assertEquals("+OK", use("leaf", "tls-auth-clients yes"));
         assertEquals("+PONG", pingAs("leaf", algorithm));
     }
 
     @Test
-    void intermediateIsTakenFromTheAuthorities() throws Exception {
+    void intermediateCertificateIsTakenFromTheCaFile() throws Exception {
         var intermediate = issue("intermediate", P_256, "authority");
         issue("leaf", P_256, "intermediate");
         var both = Files.readString(server.authority.certificate()) + Files.readString(intermediate);

@@ -44,7 +44,7 @@ class TlsReplicationTest {
     }
 
     @Test
-    void certificateThatIsOnlyForServersIsEnough() throws IOException {
+    void replicationWorksWithAServerOnlyCertificate() throws IOException {
         var authority = new TestAuthority(directory, "authority");
         var own = authority.issueOnlyForServers("public");
         var directives = new ArrayList<>(List.of(
@@ -82,7 +82,7 @@ class TlsReplicationTest {
     }
 
     @Test
-    void keysMigrate() throws IOException {
+    void keysMigrateOverTls() throws IOException {
         var authority = new TestAuthority(directory, "authority");
         try (var from = start(authority);
                 var to = start(authority);

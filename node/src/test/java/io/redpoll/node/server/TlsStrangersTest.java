@@ -151,7 +151,7 @@ class TlsStrangersTest {
     /// TLS 1.0 and 1.1 are refused unless `tls-protocols` enables them. The test sends a TLS 1.2 hello with a changed
     /// version number.
     @Test
-    void oldVersionIsRefused() throws Exception {
+    void oldTlsVersionIsRefused() throws Exception {
         try (var server = new TlsServer(directory)) {
             var engine = server.client().createSSLEngine();
             engine.setEnabledProtocols(new String[] {"TLSv1.2"});
@@ -206,7 +206,7 @@ class TlsStrangersTest {
 
     /// The JDK keeps each request for new keys, so commands in between do not reset the limit.
     @Test
-    void theJdksTlsLimitsHandshakeMessagesAfterTheHandshake() throws IOException {
+    void jdkEngineLimitsPostHandshakeMessages() throws IOException {
         try (var server = new TlsServer(directory, "--tls-ciphersuites", "TLS_AES_256_GCM_SHA384");
                 var socket = (SSLSocket) server.client().getSocketFactory().createSocket("localhost", server.port())) {
             var client = new RespClient(socket);
@@ -297,7 +297,7 @@ class TlsStrangersTest {
     @Test
     @Needs(Need.PROCESS)
     @Rotates
-    void jdkResumesNoSessionOfTls13() throws IOException {
+    void jdkEngineDoesNotResumeTls13Sessions() throws IOException {
         var authority = new TestAuthority(directory, "authority");
         var sockets = authority.clientContext(null).getSocketFactory();
         int port = Ports.take();

@@ -124,7 +124,7 @@ class TlsTest {
     }
 
     @Test
-    void wrongSettingChangesNothing() throws IOException {
+    void invalidSettingChangesNothing() throws IOException {
         try (var server = new TlsServer(directory);
                 var operator = server.operator()) {
             var before = operator.ask("CONFIG GET tls-*");
@@ -170,7 +170,7 @@ class TlsTest {
     }
 
     @Test
-    void portsWithAndWithoutTlsAreExchanged() throws IOException {
+    void plainPortAndTlsPortCanBeSwapped() throws IOException {
         try (var server = new TlsServer(directory);
                 var peer = server.connect(server.client())) {
             int port = server.node.port();

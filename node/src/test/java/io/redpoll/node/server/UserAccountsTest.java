@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class UserAccountsTest {
     @ParameterizedTest
     @CsvSource({">old, new, 1", "nopass, new, 1", ">new, new, 0"})
-    void logSaysIfTheUsersOfTheClusterOverrideRequirepass(
+    void warningIsLoggedIfClusterUsersOverrideRequirepass(
             String shared, String configured, int warnings, @TempDir Path directory) throws IOException {
         var users = ClusterUsers.newBuilder().setVersion(1).addUsers("default on " + shared + " ~* &* +@all");
         Files.write(

@@ -76,7 +76,7 @@ class SessionTest {
     private static Session limitedSession(RespWriter reply) {
         var refusing = new DiscardingConnection("here") {
             @Override
-            public boolean takesReply(long bytes) {
+            public boolean acceptReplyOrClose(long bytes) {
                 return bytes < 5L * ELEMENT.length;
             }
         };

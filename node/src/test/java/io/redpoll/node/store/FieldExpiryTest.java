@@ -436,10 +436,11 @@ class FieldExpiryTest {
         var snapshot = store.keyspace.beginSnapshot(
                 new SnapshotSink() {
                     @Override
-                    public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {}
+                    public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {}
 
                     @Override
-                    public void elements(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+                    public void onCollection(
+                            int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
                         while (value.next()) {
                             seen.put(TestStore.text(value.name()), value.fieldExpiresAtMs());
                         }

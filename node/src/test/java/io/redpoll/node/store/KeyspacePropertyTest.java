@@ -183,7 +183,7 @@ class KeyspacePropertyTest {
                 private final AtomicInteger count = new AtomicInteger();
 
                 @Override
-                public void string(int database, Slice key, Slice value, long expiresAtMs, int mark) {
+                public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
                     count.incrementAndGet();
                     assertNull(received.put(TestStore.text(key), TestStore.text(value)), "received twice");
                 }

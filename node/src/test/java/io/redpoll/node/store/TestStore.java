@@ -68,7 +68,7 @@ final class TestStore implements AutoCloseable {
     @FunctionalInterface
     interface OfStrings extends SnapshotSink {
         @Override
-        default void elements(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
+        default void onCollection(int keysDatabase, Slice key, ElementIterator value, long expiresAtMs, int mark) {
             throw new AssertionError(key + " is no string");
         }
     }

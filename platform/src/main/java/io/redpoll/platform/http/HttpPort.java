@@ -58,7 +58,7 @@ public final class HttpPort implements AutoCloseable {
         ///
         /// @param accept the client's `Accept` header; empty if there is none
         /// @throws IOException if there is no page now; the client gets the message with status 503
-        Page page(String accept) throws IOException;
+        Page createPage(String accept) throws IOException;
     }
 
     /// The login for a page.
@@ -99,7 +99,7 @@ public final class HttpPort implements AutoCloseable {
     private synchronized void sendPage(HttpExchange exchange, Pages pages) {
         Page page;
         try {
-            page = pages.page(Objects.requireNonNullElse(exchange.header("Accept"), ""));
+            page = pages.createPage(Objects.requireNonNullElse(exchange.header("Accept"), ""));
         } catch (IOException e) {
             answer(exchange, 503, new Page(TEXT_PLAIN, e.getMessage() + "\n"));
             return;

@@ -117,7 +117,7 @@ public final class SentinelRespServer implements AutoCloseable {
         scripts = new ScriptQueue(config.directives().directory(), ScriptQueue.Timing.DEFAULT, events);
         hosts = new AnnouncedHosts(config.local());
         warning = new OpenAccessWarning(
-                config, () -> users.defaultUser().needsNoPassword() && !limits.onlyLoopback(), events);
+                config, () -> users.defaultUser().needsNoPassword() && !limits.acceptsOnlyLoopback(), events);
         info = new Info(List.of(
                 new ServerSection(
                         clock,
@@ -127,7 +127,7 @@ public final class SentinelRespServer implements AutoCloseable {
                         config.process().supervised(),
                         directives.file()),
                 new ClientsSection(sessions, limits, null, null),
-                new StatsSection(new Counters(), sessions, accounts.log(), channels),
+                new StatsSection(new Counters(), sessions, accounts.aclLog(), channels),
                 new CpuSection(),
                 new SentinelSection(plane, scripts, hosts)));
         table = createTable(
@@ -139,7 +139,7 @@ public final class SentinelRespServer implements AutoCloseable {
                 sessions,
                 ReplyGate.OPEN,
                 tls,
-                () -> new SentinelRunner(table, clock, accounts.audit()),
+                () -> new SentinelRunner(table, clock, accounts.auditLog()),
                 loops);
         follow(plane);
     }
@@ -164,7 +164,7 @@ public final class SentinelRespServer implements AutoCloseable {
                 new ConnectionCommands(users, channels::unsubscribeAll, GREETING),
                 new UpgradeCommands(peerServer, new PeerRights(PeerRights.ServerKind.SENTINEL, users, this::table)),
                 new ClientCommands(sessions, users, 1, () -> false),
-                new AclCommands(users, accounts.log(), userChanges, this::table),
+                new AclCommands(users, accounts.aclLog(), userChanges, this::table),
                 new CommandCommands(this::table),
                 new Family.Without(new PubSubCommands(channels, Broadcast.NONE), Set.of("publish", "spublish")),
                 new ProcessCommands(info, masters, shutdown),
@@ -193,7 +193,7 @@ public final class SentinelRespServer implements AutoCloseable {
     }
 
     private List<String> listeners() {
-        return server.listeners();
+        return server.listenerInfoLines();
     }
 
     private void publish(String event, String message) {
@@ -218,7 +218,7 @@ public final class SentinelRespServer implements AutoCloseable {
 
     /// The lines of `INFO everything`.
     public Stream<String> info() {
-        return info.everything();
+        return info.linesOfAllSections();
     }
 
     /// The notification and reconfiguration scripts that run or wait.

@@ -184,7 +184,7 @@ final class PsyncLink implements MasterLink {
                         LOG.log(Level.SEVERE, "Replication from " + master + " has met a bug in Redpoll", e);
                     }
                     position = RedisPosition.NONE; // the same bytes would fail again
-                    if (data.recovery().missingWrites().any()) {
+                    if (data.recovery().missingWrites().hasAny()) {
                         isCaughtUp = false;
                     }
                     warnOnce(ErrorText.of(e));
@@ -333,7 +333,7 @@ final class PsyncLink implements MasterLink {
     /// memory for both, deletes the current data and loads the file again.
     private void runFullSync(RespClient connection, RedisPosition next) throws IOException, InterruptedException {
         fullSyncRetryMs = Math.clamp(fullSyncRetryMs * 2, RETRY_MS_MAX, FULL_SYNC_RETRY_MS_MAX);
-        var path = data.recovery().receivedRdb();
+        var path = data.recovery().receivedRdbPath();
         var database = new AtomicInteger();
         try {
             receiveFile(connection, path);
@@ -362,13 +362,13 @@ final class PsyncLink implements MasterLink {
         boolean[] isFull = {false};
         BooleanSupplier isCancelled = () -> {
             // An empty file must reach the check for a master that has lost its data.
-            isFull[0] = !data.recovery().reloader().hasRoomFor(0) && hasKeys(newKeyspace);
+            isFull[0] = !data.recovery().reloader().hasMemoryFor(0) && hasKeys(newKeyspace);
             return isStopped || isFull[0];
         };
         List<byte[]> libraries;
         newKeyspace.loadLimit().beginReplication();
         try {
-            libraries = data.recovery().loader().loadReceived(path, newKeyspace, isCancelled, database);
+            libraries = data.recovery().loader().loadReceivedRdb(path, newKeyspace, isCancelled, database);
         } catch (IOException | ReplicaFullException e) {
             if (!isFull[0] && !newKeyspace.loadLimit().isExceeded()) {
                 throw e;
@@ -377,7 +377,7 @@ final class PsyncLink implements MasterLink {
             newKeyspace.loadLimit().beginReplication();
             return new DataReplacement(data, newKeyspace, prepareNewEpoch())
                     .runAfterDeletion(
-                            () -> data.recovery().loader().loadReceived(path, newKeyspace, () -> false, database),
+                            () -> data.recovery().loader().loadReceivedRdb(path, newKeyspace, () -> false, database),
                             () -> isStopped);
         }
         rejectEmptyMaster(newKeyspace, libraries, next);
@@ -476,7 +476,7 @@ final class PsyncLink implements MasterLink {
         try {
             long done = applier.run(buffer.address(), buffer.size(), () -> isStopped);
             if (limit.isExceeded()) {
-                data.recovery().missingWrites().applyFailed();
+                data.recovery().missingWrites().onApplyFailed();
                 throw new ReplicaFullException();
             }
             return done;
@@ -579,7 +579,7 @@ final class PsyncLink implements MasterLink {
     public boolean isReplacedDataDurable() {
         return master.mayReplaceData()
                 && linkState == FeedReceiver.Link.CONNECTED
-                && (data.recovery().file().writer() == null
+                && (data.recovery().appendOnlyFile().writer() == null
                         || data.journal().file().durable() > 0);
     }
 

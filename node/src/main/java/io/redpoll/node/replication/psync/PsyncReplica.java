@@ -169,7 +169,7 @@ final class PsyncReplica implements Replica {
     private boolean sendSnapshot() throws IOException, InterruptedException {
         long beganNs = psyncReplicas.clock().nowNs();
         psyncReplicas.connectedReplicas().countFullSync();
-        var version = psyncReplicas.saver().version();
+        var version = psyncReplicas.saver().rdbVersion();
         if (version == RdbVersion.AUTO && introduction.isValkey9()) {
             version = RdbVersion.VALKEY_9;
         }

@@ -91,7 +91,7 @@ public final class RedisMasters implements AutoCloseable {
         var journal = data.journal();
         boolean isUnchanged = journal.end() == journalEndAtLinkStop
                 && journal.epochs().equals(epochsAtLinkStop)
-                && !data.recovery().missingWrites().any();
+                && !data.recovery().missingWrites().hasAny();
         return new PsyncLink(this, master, caughtUp, isUnchanged ? positionAtLinkStop : RedisPosition.NONE, dataLoss);
     }
 

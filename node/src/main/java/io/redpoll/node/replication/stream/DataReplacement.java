@@ -85,7 +85,7 @@ public final class DataReplacement {
     /// Waits until no snapshot is in progress, and keeps others from beginning.
     private boolean acquireSnapshotPermit(BooleanSupplier isCancelled) throws InterruptedException {
         data.rewriter().cancel();
-        while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
+        while (!data.snapshots().tryAcquirePermit(PERMIT_WAIT_MS)) {
             if (isCancelled.getAsBoolean()) {
                 return false;
             }
@@ -114,7 +114,7 @@ public final class DataReplacement {
 
     private void finishRewriteOrRelease(@Nullable Rewrite rewrite) {
         if (rewrite == null) {
-            data.snapshots().release();
+            data.snapshots().releasePermit();
         } else {
             data.rewriter().completeAfterReplacement(rewrite);
         }
@@ -130,7 +130,7 @@ public final class DataReplacement {
 
     private @Nullable Rewrite beginRewrite() {
         data.journal().activate();
-        var writer = data.recovery().file().writer();
+        var writer = data.recovery().appendOnlyFile().writer();
         return writer == null ? null : data.rewriter().beginAtReplacement(writer);
     }
 }

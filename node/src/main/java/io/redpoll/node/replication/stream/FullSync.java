@@ -54,9 +54,9 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         this.history = history;
         this.buffer = buffer;
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
-        this.spillFile = data.recovery().reloader().hasRoomFor(memoryBytes)
+        this.spillFile = data.recovery().reloader().hasMemoryFor(memoryBytes)
                 ? null
-                : data.recovery().receivedCommands();
+                : data.recovery().newReceivedCommands();
         this.newKeyspace = data.recovery().newKeyspace();
         newKeyspace.loadLimit().beginReplication();
         this.applier = data.newApplier(newKeyspace);
@@ -71,7 +71,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
             if (begins) {
                 spillFile.begin();
             }
-            spillFile.add(commands.asReadOnlyByteBuffer());
+            spillFile.append(commands.asReadOnlyByteBuffer());
             return;
         }
         if (begins) {

@@ -170,7 +170,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     public boolean isReplacedDataDurable() {
         return master().mayReplaceData()
                 && linkState() == FeedReceiver.Link.CONNECTED
-                && (data.recovery().file().writer() == null
+                && (data.recovery().appendOnlyFile().writer() == null
                         || data.journal().file().durable() > 0);
     }
 

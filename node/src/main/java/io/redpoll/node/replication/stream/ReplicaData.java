@@ -56,7 +56,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public boolean lacksWrite() {
-        return data.recovery().missingWrites().any();
+        return data.recovery().missingWrites().hasAny();
     }
 
     @Override
@@ -77,7 +77,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     @Override
     public boolean cutTo(long position) throws IOException, InterruptedException {
         data.rewriter().cancel();
-        while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
+        while (!data.snapshots().tryAcquirePermit(PERMIT_WAIT_MS)) {
             if (isCancelled) {
                 return false;
             }
@@ -89,13 +89,13 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         } finally {
             data.observers().reportDataReplaced();
             data.snapshots().endApplying();
-            data.snapshots().release();
+            data.snapshots().releasePermit();
         }
     }
 
     @Override
     public void countLost(long bytes) {
-        data.recovery().reloader().countUndone(bytes);
+        data.recovery().reloader().addRolledBackBytes(bytes);
     }
 
     @Override
@@ -152,7 +152,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                 }
             }
         } catch (IllegalStateException e) {
-            data.recovery().missingWrites().applyFailed();
+            data.recovery().missingWrites().onApplyFailed();
             throw e;
         }
     }
@@ -170,7 +170,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
             }
             data.keyspace().loadLimit().requireRoom(length); // for the journal
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
-            data.recovery().missingWrites().applyFailed();
+            data.recovery().missingWrites().onApplyFailed();
             throw new IllegalStateException(e);
         }
     }

@@ -22,7 +22,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     ///
     /// @param onBegin run when no other snapshot is in the way
     void run(Runnable onBegin) throws InterruptedException {
-        while (!data.snapshots().tryAcquire(PERMIT_WAIT_MS)) {
+        while (!data.snapshots().tryAcquirePermit(PERMIT_WAIT_MS)) {
             if (feed.hasEnded()) {
                 return;
             }
@@ -36,7 +36,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         } catch (UncheckedIOException e) {
             feed.disconnect("the master has no room for the snapshot");
         } finally {
-            data.snapshots().release();
+            data.snapshots().releasePermit();
         }
     }
 
@@ -44,7 +44,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         long beganNs = data.monotonicClock().nowNs();
         var snapshot = data.snapshots().begin(encoder, () -> {
             feed.markSnapshotPosition();
-            encoder.libraries(data.recovery().libraries().texts());
+            encoder.writeLibraries(data.recovery().libraries().texts());
         });
         long start = feed.beginSnapshot();
         boolean isComplete = snapshot.run(() -> sendBufferedBytes(snapshot, encoder, BATCH_BYTES));
@@ -56,7 +56,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         feed.endSnapshot();
         LOG.log(Level.INFO, "Full resynchronization of {0}: {1} keys as of position {2} in {3} ms", new Object[] {
             replica.name(),
-            Long.toString(encoder.records()),
+            Long.toString(encoder.recordCount()),
             Long.toString(start),
             Long.toString(TimeUnit.NANOSECONDS.toMillis(data.monotonicClock().nowNs() - beganNs))
         });
@@ -65,8 +65,8 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     /// Sends the collected bytes, if there are enough for a message. No lock is held, because this may wait for the
     /// replica.
     private void sendBufferedBytes(Snapshot snapshot, RespSnapshotEncoder encoder, int bytesMin) {
-        while (awaitWritable(snapshot, encoder) && encoder.size() >= bytesMin) {
-            var piece = encoder.take();
+        while (awaitWritable(snapshot, encoder) && encoder.pendingBytes() >= bytesMin) {
+            var piece = encoder.takePiece();
             if (piece == null) {
                 return;
             }
@@ -94,7 +94,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
             } else if (replica.isReady()) {
                 return true;
             } else if (replica.eventLoopStallNs() > CHECK_INTERVAL_NS
-                    && data.snapshots().isAwaited()) {
+                    && data.snapshots().hasWaiters()) {
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
                 feed.disconnect("a command needs a snapshot of its own");
             } else if (data.monotonicClock().nowNs() - beganNs > timeoutNs) {
