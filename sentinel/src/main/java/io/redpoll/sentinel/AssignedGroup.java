@@ -54,7 +54,7 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
 
     /// This group with the addresses from the configuration, in case the machines' addresses have changed: `sentinel
     /// announce-ip` overrides this sentinel's address, and `sentinel peers` adds addresses of the other sentinels.
-    AssignedGroup movedTo(SentinelConfig config) {
+    AssignedGroup withConfiguredAddresses(SentinelConfig config) {
         var host = config.announceHost();
         if (host == null) {
             return this;
@@ -83,23 +83,24 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
     }
 
     /// Makes a stopped sentinel wait for a new group at its next start.
-    static void release(Path directory, HostAndPort self) throws IOException {
+    static void clearAssignment(Path directory, HostAndPort self) throws IOException {
         new AssignedGroup(self, List.of()).write(directory);
     }
 
     /// Deletes the data of the former group if this sentinel waits for a new one.
-    void forgetFormer(Path directory) throws IOException {
+    void deleteFormerGroupData(Path directory) throws IOException {
         if (others.isEmpty()) {
             new RaftDirectory(directory.resolve("raft")).delete();
         }
     }
 
     /// Waits until `cluster-cli sentinels attach` assigns a group, if there is none yet.
-    AssignedGroup await(Path directory, PeerServer server, Events events) throws IOException, InterruptedException {
+    AssignedGroup awaitAssignment(Path directory, PeerServer server, Events events)
+            throws IOException, InterruptedException {
         if (!others.isEmpty()) {
             return this;
         }
-        events.notice(
+        events.logNotice(
                 "waits for cluster-cli sentinels attach, which tells this sentinel the cluster that it belongs to."
                         + " To begin another group instead, stop it and remove " + directory.resolve(FILE));
         var assigned = new CompletableFuture<AssignedGroup>();
@@ -121,14 +122,14 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
     /// Stores the assigned group.
     @FunctionalInterface
     private interface Assignment {
-        void to(List<HostAndPort> others) throws IOException;
+        void assignTo(List<HostAndPort> others) throws IOException;
     }
 
     private static final class Waiting extends AttachmentGrpc.AttachmentImplBase {
         private final HostAndPort self;
         private final Assignment assignment;
-        private final ReentrantLock saving = new ReentrantLock();
-        private List<HostAndPort> saved = List.of();
+        private final ReentrantLock saveLock = new ReentrantLock();
+        private List<HostAndPort> savedOthers = List.of();
 
         Waiting(HostAndPort self, Assignment assignment) {
             this.self = self;
@@ -146,7 +147,7 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
         @Override
         public void enter(EnterRequest request, StreamObserver<EnterReply> replies) {
             var others = request.getOthersList().stream()
-                    .map(peer -> Peer.of(peer).member())
+                    .map(peer -> Peer.of(peer).address())
                     .filter(member -> !member.equals(self))
                     .toList();
             if (others.isEmpty()
@@ -175,15 +176,15 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
 
         /// Only the first request is saved, because the sentinel then goes on to use its directory.
         private boolean tryAssign(List<HostAndPort> others) throws IOException {
-            saving.lock();
+            saveLock.lock();
             try {
-                if (saved.isEmpty()) {
-                    assignment.to(others);
-                    saved = others;
+                if (savedOthers.isEmpty()) {
+                    assignment.assignTo(others);
+                    savedOthers = others;
                 }
-                return saved.equals(others);
+                return savedOthers.equals(others);
             } finally {
-                saving.unlock();
+                saveLock.unlock();
             }
         }
     }

@@ -12,51 +12,51 @@ import io.redpoll.sentinel.state.Shard;
 /// The logins of a sentinel process. They are those of Redis Sentinel, unless `cluster-secret` is set.
 final class ConfiguredLogins implements Logins, StateListener {
     private final SentinelConfig config;
-    private final PeerLogin secret;
+    private final PeerLogin secretLogin;
 
     /// The settings for every shard of the cluster, as the group has agreed on them.
-    private volatile Settings agreed = Settings.getDefaultInstance();
+    private volatile Settings agreedSettings = Settings.getDefaultInstance();
 
     ConfiguredLogins(SentinelConfig config) {
         this.config = config;
-        this.secret = PeerLogin.ofClusterSecret(config.ownSecret());
+        this.secretLogin = PeerLogin.ofClusterSecret(config.clusterSecret());
     }
 
     @Override
-    public PeerLogin atSentinels() {
-        return orSecret(
+    public PeerLogin forSentinels() {
+        return preferSecretLogin(
                 new PeerLogin(config.peerUser(), config.peerPassword(), "sentinel sentinel-user and sentinel-pass")
-                        .withFallback(ownPassword()));
+                        .withFallback(requirepassLogin()));
     }
 
     @Override
-    public PeerLogin atCluster() {
+    public PeerLogin forClusterNodes() {
         var everyShard = ControlState.EVERY_SHARD;
-        return orSecret(login(everyShard, agreed)
-                .withFallback(login(everyShard, config.settings(everyShard)))
-                .withFallback(ownPassword()));
+        return preferSecretLogin(login(everyShard, agreedSettings)
+                .withFallback(login(everyShard, config.masterSettings(everyShard)))
+                .withFallback(requirepassLogin()));
     }
 
     @Override
-    public PeerLogin at(Shard shard) {
+    public PeerLogin forShard(Shard shard) {
         var own = login(
                 shard.name(), shard.directives().authUser(), shard.directives().authPass());
-        if (shard.plain()) {
-            return own.withFallback(secret);
+        if (shard.isStandalone()) {
+            return own.withFallback(secretLogin);
         }
-        return own.password().isEmpty() ? atCluster() : orSecret(own);
+        return own.password().isEmpty() ? forClusterNodes() : preferSecretLogin(own);
     }
 
     @Override
     public String commandName(String master, String command) {
-        return config.local().commandName(master, command);
+        return config.localSettings().commandName(master, command);
     }
 
-    private PeerLogin orSecret(PeerLogin withoutSecret) {
-        return secret.password().isEmpty() ? withoutSecret : secret;
+    private PeerLogin preferSecretLogin(PeerLogin withoutSecret) {
+        return secretLogin.password().isEmpty() ? withoutSecret : secretLogin;
     }
 
-    private PeerLogin ownPassword() {
+    private PeerLogin requirepassLogin() {
         return new PeerLogin("", config.password(), "requirepass");
     }
 
@@ -69,7 +69,7 @@ final class ConfiguredLogins implements Logins, StateListener {
     }
 
     @Override
-    public void applied(ControlState before, ControlState after, ControlEntry entry) {
-        agreed = after.settings(ControlState.EVERY_SHARD);
+    public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
+        agreedSettings = after.settings(ControlState.EVERY_SHARD);
     }
 }

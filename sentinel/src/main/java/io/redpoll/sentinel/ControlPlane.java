@@ -51,7 +51,7 @@ public final class ControlPlane implements AutoCloseable {
     private static final int ADVISED_REFUSALS_MAX = 20;
 
     private final String id;
-    private final boolean isInNode;
+    private final boolean isEmbeddedInNode;
     private final Events events;
     private final RpcChannels channels;
     private final GroupDiscovery discovery;
@@ -59,21 +59,21 @@ public final class ControlPlane implements AutoCloseable {
     private final ControlGroup group;
     private final Health health;
     private final ShardSupervisors supervisors;
-    private final AutoRebalance rebalance;
-    private final ControlService control;
-    private final MapWatchers watchers;
-    private final AttachmentService attachment;
-    private final List<PeerServices> services = new CopyOnWriteArrayList<>();
-    private final StateCharge charge = new StateCharge();
+    private final AutoRebalance autoRebalance;
+    private final ControlService controlService;
+    private final MapWatchers mapWatchers;
+    private final AttachmentService attachmentService;
+    private final List<PeerServices> offeredServices = new CopyOnWriteArrayList<>();
+    private final StateCharge stateCharge = new StateCharge();
     private final MonotonicClock clock = MonotonicClock.SYSTEM;
 
-    private volatile boolean closed;
+    private volatile boolean isClosed;
 
     /// Whether the group has removed this sentinel and continues without it. Used only by the event loop.
     private boolean isRemoved;
 
     /// The next run of [#tick()]. Used only by the event loop.
-    private @Nullable ScheduledFuture<?> next;
+    private @Nullable ScheduledFuture<?> nextTick;
 
     /// When [#tick()] may run again. Used only by the event loop.
     private long pauseUntilNs = clock.nowNs();
@@ -95,47 +95,61 @@ public final class ControlPlane implements AutoCloseable {
             PeerServer server,
             Logins logins,
             TlsContext tls,
-            InitialGroup initial,
+            InitialGroup initialGroup,
             RaftTiming timing,
             Events events,
             Greeting onJoined) {
         this.id = id;
-        this.isInNode = initial.origin() == InitialGroup.Origin.NODE;
+        this.isEmbeddedInNode = initialGroup.origin() == InitialGroup.Origin.NODE;
         this.events = events;
-        channels = new RpcChannels(this::entry, logins, tls);
+        channels = new RpcChannels(this::ownSentinelEntry, logins, tls);
         group = new ControlGroup(directory.resolve("raft"), self, server, this::channelTo, timing);
         channels.keepChannelsOf(group::state, StateLimits.PROCESS.nodesMax());
-        watchers = new MapWatchers(id, () -> group.leader().isPresent());
-        group.listen(watchers);
-        if (isInNode) {
-            group.listen(charge);
+        mapWatchers = new MapWatchers(id, () -> group.leaderAddress().isPresent());
+        group.addListener(mapWatchers);
+        if (isEmbeddedInNode) {
+            group.addListener(stateCharge);
         }
-        group.listen(new SwitchMaster(id, events));
-        group.listen((before, after, entry) -> tickSoon());
-        health = new Health(group::state, entry(), channels, events, clock, this::tickSoon);
-        discovery =
-                new GroupDiscovery(this::entry, initial.isDiscovered(), initial.known(), group, channels, tls, events);
+        group.addListener(new SwitchMaster(id, events));
+        group.addListener((before, after, entry) -> tickSoon());
+        health = new Health(group::state, ownSentinelEntry(), channels, events, clock, this::tickSoon);
+        discovery = new GroupDiscovery(
+                this::ownSentinelEntry,
+                initialGroup.usesDiscovery(),
+                initialGroup.knownAddresses(),
+                group,
+                channels,
+                tls,
+                events);
         var counts = new FailoverCounts(System::currentTimeMillis);
         supervisors = new ShardSupervisors(group, channels, health, events, counts, discovery::authority, clock, id);
-        rebalance = new AutoRebalance(group, health, channels, events, clock);
-        control = new ControlService(group, supervisors, watchers, channels, events, this::advice);
-        attachment = new AttachmentService(group, channels);
+        autoRebalance = new AutoRebalance(group, health, channels, events, clock);
+        controlService = new ControlService(group, supervisors, mapWatchers, channels, events, this::buildAdviceReply);
+        attachmentService = new AttachmentService(group, channels);
         membership = new Membership(
-                this::entry, initial, group, channels, discovery, events, () -> offerControl(server), onJoined);
-        group.listen(membership);
-        services.add(server.offerServices(new PeersService(id, group, channels, this::opinions, control::newNodes)));
-        channels.leases(supervisors.leases());
-        channels.onHandOverRequest(control::handOver);
+                this::ownSentinelEntry,
+                initialGroup,
+                group,
+                channels,
+                discovery,
+                events,
+                () -> offerControlServices(server),
+                onJoined);
+        group.addListener(membership);
+        offeredServices.add(server.offerServices(
+                new PeersService(id, group, channels, this::buildOpinionsReply, controlService::newNodes)));
+        channels.setLeaseGrantor(supervisors.leases());
+        channels.onHandOverRequest(controlService::handOver);
         channels.loop().execute(this::tick);
     }
 
-    private SentinelEntry entry() {
-        var self = group.self();
+    private SentinelEntry ownSentinelEntry() {
+        var self = group.selfAddress();
         return SentinelEntry.newBuilder()
                 .setId(id)
                 .setHost(self.host())
                 .setPort(self.port())
-                .setInNode(isInNode)
+                .setInNode(isEmbeddedInNode)
                 .build();
     }
 
@@ -144,9 +158,9 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /// Until now, nodes and tools were refused, so that they ask a sentinel that has a group.
-    private void offerControl(PeerServer server) {
-        group.listen(new SentinelRemoval(group, id, events));
-        services.add(server.offerServices(attachment, control));
+    private void offerControlServices(PeerServer server) {
+        group.addListener(new SentinelRemoval(group, id, events));
+        offeredServices.add(server.offerServices(attachmentService, controlService));
     }
 
     /// Reads the data directory, or founds a group of one with the configured masters. Waits for no other sentinel.
@@ -175,7 +189,7 @@ public final class ControlPlane implements AutoCloseable {
     /// Runs when this sentinel has become a member of the group. Repeated if the group did not answer.
     @FunctionalInterface
     public interface Greeting {
-        void joined(ControlGroup group) throws IOException;
+        void onJoined(ControlGroup group) throws IOException;
     }
 
     public String id() {
@@ -198,8 +212,8 @@ public final class ControlPlane implements AutoCloseable {
         return supervisors;
     }
 
-    public ControlService control() {
-        return control;
+    public ControlService controlService() {
+        return controlService;
     }
 
     public RpcChannels channels() {
@@ -210,35 +224,35 @@ public final class ControlPlane implements AutoCloseable {
         return membership.wasRemoved();
     }
 
-    AttachmentService attachment() {
-        return attachment;
+    AttachmentService attachmentService() {
+        return attachmentService;
     }
 
     private void tick() {
-        if (closed) {
+        if (isClosed) {
             return;
         }
         isTickRequested.set(false);
         long pauseNs = BUSY_PAUSE_NS;
         try {
-            endIfRemoved();
-            if (!isRemoved && group.leader().isEmpty()) {
-                membership.locateSoon();
+            disconnectNodesIfRemoved();
+            if (!isRemoved && group.leaderAddress().isEmpty()) {
+                membership.startAddressExchange();
             }
             pauseNs = health.tick();
             boolean isBusy = supervisors.tick();
             pauseNs = isBusy ? Math.min(pauseNs, BUSY_PAUSE_NS) : pauseNs;
         } catch (RuntimeException | Error failure) { // an Error may pass, such as a lack of threads
-            events.notice("nodes could not be checked, trying again: " + failure);
+            events.logNotice("nodes could not be checked, trying again: " + failure);
         }
         pauseUntilNs =
                 clock.nowNs() + PAUSE_NS_PER_SHARD * group.state().shards().size();
-        next = channels.loop().schedule(this::tick, pauseNs, TimeUnit.NANOSECONDS);
+        nextTick = channels.loop().schedule(this::tick, pauseNs, TimeUnit.NANOSECONDS);
     }
 
     /// A planned tick would keep this whole sentinel in the heap for seconds.
     private void stopTicks() {
-        var planned = next;
+        var planned = nextTick;
         if (planned != null) {
             planned.cancel(false);
         }
@@ -247,11 +261,11 @@ public final class ControlPlane implements AutoCloseable {
 
     /// Disconnects the nodes if this sentinel was removed from the group. It gets no more changes of the map, so the
     /// nodes must get them from another sentinel.
-    private void endIfRemoved() {
+    private void disconnectNodesIfRemoved() {
         if (!isRemoved && group.state().hasCluster() && membership.wasRemoved()) {
             isRemoved = true;
-            events.notice("this sentinel is no longer in the group, and sends nodes to the others");
-            watchers.end();
+            events.logNotice("this sentinel is no longer in the group, and sends nodes to the others");
+            mapWatchers.disconnectAll();
         }
     }
 
@@ -261,28 +275,28 @@ public final class ControlPlane implements AutoCloseable {
             return;
         }
         channels.loop().execute(() -> {
-            var planned = next;
+            var planned = nextTick;
             long remainingPauseNs = Math.max(0, pauseUntilNs - clock.nowNs());
             if (planned != null && planned.getDelay(TimeUnit.NANOSECONDS) > remainingPauseNs && planned.cancel(false)) {
-                next = channels.loop().schedule(this::tick, remainingPauseNs, TimeUnit.NANOSECONDS);
+                nextTick = channels.loop().schedule(this::tick, remainingPauseNs, TimeUnit.NANOSECONDS);
             }
         });
     }
 
-    private AdviceReply advice() {
-        var self = "sentinel " + group.self();
-        var advice = AdviceReply.newBuilder().setMoves(rebalance.advice());
-        if (group.leader().isEmpty()) {
+    private AdviceReply buildAdviceReply() {
+        var self = "sentinel " + group.selfAddress();
+        var advice = AdviceReply.newBuilder().setMoves(autoRebalance.advice());
+        if (group.leaderAddress().isEmpty()) {
             advice.addFailoverProblems(
                     self + " is in no group with a leader, which needs more than half of the sentinels");
         }
         var refusals = new TreeMap<String, String>();
         var state = group.state();
         state.sentinels()
-                .forEach(other -> refusals.put(other.getHost() + ":" + other.getPort(), health.refusal(other)));
+                .forEach(other -> refusals.put(other.getHost() + ":" + other.getPort(), health.refusalReason(other)));
         state.map()
                 .getNodesList()
-                .forEach(node -> refusals.put(node.getHost() + ":" + node.getPort(), health.refusal(node)));
+                .forEach(node -> refusals.put(node.getHost() + ":" + node.getPort(), health.refusalReason(node)));
         refusals.values().removeIf(String::isEmpty);
         refusals.keySet().stream()
                 .limit(ADVISED_REFUSALS_MAX)
@@ -293,23 +307,23 @@ public final class ControlPlane implements AutoCloseable {
         return advice.build();
     }
 
-    private OpinionsReply opinions() {
+    private OpinionsReply buildOpinionsReply() {
         return OpinionsReply.newBuilder()
                 .setSentinelId(id)
                 .addAllDown(health.down())
                 .setTerm(group.term())
-                .setLeader(group.leader().map(HostAndPort::toString).orElse(""))
+                .setLeader(group.leaderAddress().map(HostAndPort::toString).orElse(""))
                 .build();
     }
 
     @Override
     public void close() throws IOException {
-        closed = true;
+        isClosed = true;
 
-        charge.close();
-        rebalance.close();
-        watchers.close();
-        services.forEach(PeerServices::close);
+        stateCharge.close();
+        autoRebalance.close();
+        mapWatchers.close();
+        offeredServices.forEach(PeerServices::close);
         channels.loop().submit(this::stopTicks).awaitUninterruptibly(CLOSE_MS_MAX);
         channels.close();
         membership.close();

@@ -20,10 +20,10 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
 
     /// Ratis logs every lost connection in detail; our own messages contain the important part. Kept in a field,
     /// because a logger without references loses its level.
-    private static final Logger CONSENSUS = Logger.getLogger("org.apache.ratis");
+    private static final Logger RATIS_LOG = Logger.getLogger("org.apache.ratis");
 
     static {
-        CONSENSUS.setLevel(Level.SEVERE);
+        RATIS_LOG.setLevel(Level.SEVERE);
     }
 
     @Override
@@ -52,38 +52,38 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
         return new Running(plane);
     }
 
-    private record Running(ControlPlane plane) implements EmbeddedSentinel {
+    private record Running(ControlPlane controlPlane) implements EmbeddedSentinel {
         @Override
         public void transferLeadership() {
-            plane.control().resign();
+            controlPlane.controlService().resignLeadership();
         }
 
         @Override
         public boolean wasRemoved() {
-            return plane.wasRemoved();
+            return controlPlane.wasRemoved();
         }
 
         @Override
         public void close() throws IOException {
-            plane.close();
+            controlPlane.close();
         }
     }
 
     /// A sentinel inside a node logs in everywhere as its node does.
-    record NodeLogin(PeerChannels peers) implements Logins {
+    record NodeLogin(PeerChannels peerChannels) implements Logins {
         @Override
-        public PeerLogin atSentinels() {
-            return peers.login();
+        public PeerLogin forSentinels() {
+            return peerChannels.login();
         }
 
         @Override
-        public PeerLogin atCluster() {
-            return peers.login();
+        public PeerLogin forClusterNodes() {
+            return peerChannels.login();
         }
 
         @Override
-        public PeerLogin at(Shard shard) {
-            return peers.login();
+        public PeerLogin forShard(Shard shard) {
+            return peerChannels.login();
         }
     }
 

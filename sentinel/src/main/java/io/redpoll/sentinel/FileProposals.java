@@ -18,15 +18,15 @@ import java.io.IOException;
 /// A restart must not undo later changes, but an edit must take effect. What the sentinel itself has written into the
 /// file therefore counts only if the group lacks it. For a file that was never rewritten, the group stores the last
 /// content, so that reading it again changes nothing: see the state's `Configure` and `Monitor`.
-record FileProposals(SentinelConfig config, Events events, FileUpdates updates) {
+record FileProposals(SentinelConfig config, Events events, FileUpdates fileUpdates) {
     void propose(ControlGroup group) throws IOException {
         for (var master : config.masters()) {
             // The settings come first, because they have the login that the first heartbeat needs.
             for (var origin : Origin.values()) {
-                var settings = config.file().settings(master, origin);
+                var settings = config.file().settingsWithOrigin(master, origin);
                 if (!settings.equals(Settings.getDefaultInstance())) {
                     boolean isFirstEdit =
-                            origin != Origin.CONFIGURATION && group.state().isUnknown(master.name());
+                            origin != Origin.CONFIGURATION && group.state().isUnknownName(master.name());
                     var configure = Configure.newBuilder()
                             .setName(master.name())
                             .setSettings(settings)
@@ -42,7 +42,7 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates updates) 
                         .setHost(address.host())
                         .setPort(address.port())
                         .setFromFile(true)
-                        .setIfAbsent(config.file().origin(master.name(), address) == Origin.WRITTEN);
+                        .setIfAbsent(config.file().addressOrigin(master.name(), address) == Origin.WRITTEN);
                 propose(group, master, ControlEntry.newBuilder().setMonitor(monitor));
                 group.state()
                         .shard(master.name())
@@ -53,13 +53,13 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates updates) 
                                 "quorum " + shard.directives().quorum()));
             }
         }
-        updates.follow(group);
+        fileUpdates.listenTo(group);
     }
 
     private void propose(ControlGroup group, MasterDirectives master, ControlEntry.Builder entry) throws IOException {
         var outcome = group.propose(entry);
         if (!outcome.getAccepted()) {
-            events.notice("the file's " + master.name() + " is refused: " + outcome.getReason());
+            events.logNotice("the file's " + master.name() + " is refused: " + outcome.getReason());
         }
     }
 }

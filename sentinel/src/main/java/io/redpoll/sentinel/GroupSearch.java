@@ -29,19 +29,19 @@ import java.util.function.Function;
 /// A sentinel without data must know this. It may have lost its disk, and with its empty log it could then cast votes
 /// that contradict its earlier votes.
 ///
-/// @param leaving members that this sentinel replaces
-record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChannels channels) {
+/// @param leavingMembers members that this sentinel replaces
+record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMembers, RpcChannels channels) {
     /// Long, because a process that is just starting on a busy machine needs time for its first answer.
-    private static final int ANSWER_MS_MAX = 2_000;
+    private static final int ANSWER_TIMEOUT_MS = 2_000;
 
-    private static final long PAUSE_MS = 100;
+    private static final long RETRY_PAUSE_MS = 100;
 
     /// How long a sentinel without data waits for others that do not answer. If all sentinels lost power at the same
     /// time, those with data should be running again by then.
-    private static final long SILENT_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long SILENT_PEER_WAIT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// The same for others whose machines accept the connection, so that they are running.
-    private static final long SLOW_WAIT_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long SLOW_PEER_WAIT_NS = TimeUnit.SECONDS.toNanos(60);
 
     /// How long a member may be silent before it is removed from the group.
     private static final int REMOVAL_TIMEOUT_MS = 10_000;
@@ -50,12 +50,14 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
     ///
     /// @param mayBeFirstStart whether the others may not have started yet. If so, they count as new after a while
     /// @return empty if there is no group yet
-    List<Peer> await(Events events, boolean mayBeFirstStart, WaitLimit limit) throws IOException, InterruptedException {
-        var unanswered = new LinkedHashSet<>(others);
+    List<Peer> awaitGroupOrAllNew(Events events, boolean mayBeFirstStart, WaitLimit limit)
+            throws IOException, InterruptedException {
+        var unanswered = new LinkedHashSet<>(otherSentinels);
         long beganNs = System.nanoTime();
         while (true) {
             var slow = ConcurrentHashMap.<HostAndPort>newKeySet();
-            var answers = ask(other -> peers(reply(other, ANSWER_MS_MAX, () -> slow.add(other))));
+            var answers =
+                    askAllInParallel(other -> membersIn(askForGroup(other, ANSWER_TIMEOUT_MS, () -> slow.add(other))));
             answers.forEach((member, peers) -> {
                 if (peers.isEmpty()) {
                     unanswered.remove(member);
@@ -64,35 +66,36 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
             if (unanswered.isEmpty()) {
                 return List.of();
             }
-            var group = group(answers);
+            var group = firstReportedGroup(answers);
             if (!group.isEmpty()) {
                 return group;
             }
-            if (mayBeFirstStart && System.nanoTime() - beganNs > (slow.isEmpty() ? SILENT_WAIT_NS : SLOW_WAIT_NS)) {
-                events.notice("creates a new group without an answer from " + unanswered
+            if (mayBeFirstStart
+                    && System.nanoTime() - beganNs > (slow.isEmpty() ? SILENT_PEER_WAIT_NS : SLOW_PEER_WAIT_NS)) {
+                events.logNotice("creates a new group without an answer from " + unanswered
                         + ". That is normal if they have never run");
                 return List.of();
             }
-            limit.check();
-            Thread.sleep(PAUSE_MS);
+            limit.throwIfExceeded();
+            Thread.sleep(RETRY_PAUSE_MS);
         }
     }
 
     /// Waits until another sentinel returns the members of the group. Used if an operator has assigned this
     /// sentinel to the group.
     List<Peer> awaitGroup(Events events) throws InterruptedException {
-        var group = group(ask());
+        var group = firstReportedGroup(askAllForMembers());
         if (group.isEmpty()) {
-            events.notice("Waiting for one of " + others + " to answer, to join their group");
+            events.logNotice("Waiting for one of " + otherSentinels + " to answer, to join their group");
         }
         while (group.isEmpty()) {
-            Thread.sleep(PAUSE_MS);
-            group = group(ask());
+            Thread.sleep(RETRY_PAUSE_MS);
+            group = firstReportedGroup(askAllForMembers());
         }
         return group;
     }
 
-    static List<Peer> group(Map<HostAndPort, List<Peer>> answers) {
+    static List<Peer> firstReportedGroup(Map<HostAndPort, List<Peer>> answers) {
         return answers.values().stream()
                 .filter(peers -> !peers.isEmpty())
                 .findFirst()
@@ -100,18 +103,18 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
     }
 
     /// The answers of all sentinels that reply. They are asked in parallel.
-    Map<HostAndPort, List<Peer>> ask() {
-        return ask(other -> peers(reply(other)));
+    Map<HostAndPort, List<Peer>> askAllForMembers() {
+        return askAllInParallel(other -> membersIn(askForGroup(other)));
     }
 
     /// Asks the other members for their current addresses.
     ///
     /// @param self this sentinel with its current address, which is sent along with the request
-    Collection<Peer> locations(Peer self) {
+    Collection<Peer> askAllForAddresses(Peer self) {
         var request = LocationRequest.newBuilder().setSelf(self.toWire()).build();
-        return this.<Peer>ask(other -> {
+        return this.<Peer>askAllInParallel(other -> {
                     try {
-                        return Optional.of(Peer.of(channels.peer(other.host(), other.port(), ANSWER_MS_MAX)
+                        return Optional.of(Peer.of(channels.peerStub(other.host(), other.port(), ANSWER_TIMEOUT_MS)
                                         .location(request)
                                         .getSelf()))
                                 .filter(Peer::isValid);
@@ -122,9 +125,9 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
                 .values();
     }
 
-    private <T> Map<HostAndPort, T> ask(Function<HostAndPort, Optional<T>> question) {
+    private <T> Map<HostAndPort, T> askAllInParallel(Function<HostAndPort, Optional<T>> question) {
         var asked = new HashMap<HostAndPort, CompletableFuture<Optional<T>>>();
-        for (var other : others) {
+        for (var other : otherSentinels) {
             asked.put(other, CompletableFuture.supplyAsync(() -> question.apply(other), Thread::startVirtualThread));
         }
         var answers = new HashMap<HostAndPort, T>();
@@ -133,34 +136,35 @@ record GroupSearch(List<HostAndPort> others, List<HostAndPort> leaving, RpcChann
     }
 
     /// Whether a member of the group may be replaced: it is leaving, or it is not configured and does not answer.
-    boolean isGone(HostAndPort member) {
-        return leaving.contains(member)
-                || (!others.contains(member)
-                        && reply(member, REMOVAL_TIMEOUT_MS, () -> {}).isEmpty());
+    boolean mayBeReplaced(HostAndPort member) {
+        return leavingMembers.contains(member)
+                || (!otherSentinels.contains(member)
+                        && askForGroup(member, REMOVAL_TIMEOUT_MS, () -> {}).isEmpty());
     }
 
     /// The other sentinels that are running and are in no group, ordered by address.
-    List<Peer> outsiders() {
-        return others.stream()
-                .map(this::reply)
+    List<Peer> findSentinelsWithoutGroup() {
+        return otherSentinels.stream()
+                .map(this::askForGroup)
                 .flatMap(Optional::stream)
                 .filter(reply -> reply.hasSelf() && !reply.getPeersList().contains(reply.getSelf()))
                 .map(reply -> Peer.of(reply.getSelf()))
-                .sorted(Comparator.comparing(peer -> peer.member().toString()))
+                .sorted(Comparator.comparing(peer -> peer.address().toString()))
                 .toList();
     }
 
-    private static Optional<List<Peer>> peers(Optional<GroupReply> reply) {
+    private static Optional<List<Peer>> membersIn(Optional<GroupReply> reply) {
         return reply.map(answer -> answer.getPeersList().stream().map(Peer::of).toList());
     }
 
-    private Optional<GroupReply> reply(HostAndPort other) {
-        return reply(other, ANSWER_MS_MAX, () -> {});
+    private Optional<GroupReply> askForGroup(HostAndPort other) {
+        return askForGroup(other, ANSWER_TIMEOUT_MS, () -> {});
     }
 
-    private Optional<GroupReply> reply(HostAndPort other, int timeoutMs, Runnable onTimeout) {
+    private Optional<GroupReply> askForGroup(HostAndPort other, int timeoutMs, Runnable onTimeout) {
         try {
-            var reply = channels.peer(other.host(), other.port(), timeoutMs).group(GroupRequest.getDefaultInstance());
+            var reply =
+                    channels.peerStub(other.host(), other.port(), timeoutMs).group(GroupRequest.getDefaultInstance());
             return Optional.of(GroupView.ofReply(reply, ControlState.empty()).reply());
         } catch (StatusRuntimeException unanswered) {
             if (PeerErrors.isTimeout(unanswered)) {

@@ -12,12 +12,12 @@ import org.jspecify.annotations.Nullable;
 /// The id of a sentinel: `sentinel myid`, or 40 hexadecimal digits that are created once for a data directory.
 final class Identity {
     private static final String FILE = "sentinel.id";
-    private static final int BYTES = 20;
+    private static final int ID_BYTES = 20;
 
     private Identity() {}
 
-    /// @param configured value of `sentinel myid`; used if the directory has no id yet
-    static String of(Path directory, @Nullable String configured) throws IOException {
+    /// @param configuredId value of `sentinel myid`; used if the directory has no id yet
+    static String of(Path directory, @Nullable String configuredId) throws IOException {
         Files.createDirectories(directory);
         var file = directory.resolve(FILE);
         if (Files.exists(file)) {
@@ -27,13 +27,13 @@ final class Identity {
             }
             return id;
         }
-        var id = configured == null ? random() : configured;
+        var id = configuredId == null ? randomId() : configuredId;
         DurableFile.write(file, (id + "\n").getBytes(StandardCharsets.UTF_8));
         return id;
     }
 
-    private static String random() {
-        var bytes = new byte[BYTES];
+    private static String randomId() {
+        var bytes = new byte[ID_BYTES];
         new SecureRandom().nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
     }

@@ -12,18 +12,19 @@ import java.util.stream.Stream;
 /// What a sentinel knows about its group when it starts.
 ///
 /// @param members the founding members, or the members that an operator has assigned
-/// @param leaving members that this sentinel replaces, although they may still answer
-/// @param present returns the addresses that the members may have now; only for [Origin#NODE]
-/// @param known addresses at which [discovery][io.redpoll.sentinel.discovery.GroupDiscovery] looks for sentinels
+/// @param leavingMembers members that this sentinel replaces, although they may still answer
+/// @param currentAddresses returns the addresses that the members may have now; only for [Origin#NODE]
+/// @param knownAddresses addresses at which [discovery][io.redpoll.sentinel.discovery.GroupDiscovery] looks for
+///     sentinels
 public record InitialGroup(
         Origin origin,
         Members members,
-        List<HostAndPort> leaving,
-        Supplier<List<HostAndPort>> present,
-        List<HostAndPort> known,
-        AddressSearch ownAddress) {
+        List<HostAndPort> leavingMembers,
+        Supplier<List<HostAndPort>> currentAddresses,
+        List<HostAndPort> knownAddresses,
+        AddressSearch ownAddressSearch) {
     /// Whether no list names the members, so that the sentinels must find each other.
-    boolean isDiscovered() {
+    boolean usesDiscovery() {
         return origin == Origin.DISCOVERY;
     }
 
@@ -56,14 +57,14 @@ public record InitialGroup(
 
         /// Returns the address to announce; empty to keep the present one.
         ///
-        /// @param members the hosts of the other members
-        /// @param nodes the hosts of the monitored nodes, the best hints first
-        Optional<HostAndPort> find(HostAndPort present, List<String> members, List<String> nodes);
+        /// @param memberHosts the hosts of the other members
+        /// @param nodeHosts the hosts of the monitored nodes, the best hints first
+        Optional<HostAndPort> find(HostAndPort currentAddress, List<String> memberHosts, List<String> nodeHosts);
     }
 
     public InitialGroup {
-        leaving = List.copyOf(leaving);
-        known = List.copyOf(known);
+        leavingMembers = List.copyOf(leavingMembers);
+        knownAddresses = List.copyOf(knownAddresses);
     }
 
     /// The group of a sentinel process that no operator has assigned to one.
@@ -75,17 +76,17 @@ public record InitialGroup(
                     List.of(),
                     List::of,
                     config.knownSentinels(),
-                    (present, members, nodes) -> OwnAddress.towards(config, present, members, nodes));
+                    (present, members, nodes) -> OwnAddress.findByRoutes(config, present, members, nodes));
         }
         // Sorted, so that every sentinel has the same list.
         var named = Stream.concat(config.peers().stream(), Stream.of(self))
                 .distinct()
                 .sorted(Comparator.comparing(HostAndPort::toString))
                 .toList();
-        return named(Origin.CONFIGURATION, () -> named, config.knownSentinels());
+        return withListedMembers(Origin.CONFIGURATION, () -> named, config.knownSentinels());
     }
 
-    static InitialGroup named(Origin origin, Members members, List<HostAndPort> known) {
-        return new InitialGroup(origin, members, List.of(), List::of, known, AddressSearch.NONE);
+    static InitialGroup withListedMembers(Origin origin, Members members, List<HostAndPort> knownAddresses) {
+        return new InitialGroup(origin, members, List.of(), List::of, knownAddresses, AddressSearch.NONE);
     }
 }

@@ -24,25 +24,26 @@ import java.util.Map;
 /// The lines may be outdated, and the group does not know whether the shard is strict. So they are used only if all of
 /// those nodes answer, and all have lost the same master.
 ///
-/// @param configured the addresses by the name of the master
-record KnownReplicas(Map<String, List<HostAndPort>> configured, ControlPlane plane, Events events) implements Runnable {
-    private static final Duration PAUSE = Duration.ofMillis(500);
-    private static final int ANSWER_MS_MAX = 1_000;
+/// @param replicasByMaster the addresses by the name of the master
+record KnownReplicas(Map<String, List<HostAndPort>> replicasByMaster, ControlPlane controlPlane, Events events)
+        implements Runnable {
+    private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
+    private static final int ANSWER_TIMEOUT_MS = 1_000;
 
     /// Runs until the group knows the id of every master, or until it is interrupted.
     @Override
     public void run() {
-        var unreached = new HashMap<>(configured);
+        var unreached = new HashMap<>(replicasByMaster);
         try {
             while (!unreached.isEmpty()) {
-                Thread.sleep(PAUSE);
-                for (var shard : plane.group().state().shards()) {
+                Thread.sleep(RETRY_PAUSE);
+                for (var shard : controlPlane.group().state().shards()) {
                     var addresses = unreached.get(shard.name());
                     if (!shard.master().getId().isEmpty()) {
                         unreached.remove(shard.name());
                     } else if (addresses != null
-                            && plane.health().of(shard.master(), shard).down()) {
-                        tryToLearn(shard, addresses);
+                            && controlPlane.health().of(shard.master(), shard).isDown()) {
+                        tryToLearnReplicas(shard, addresses);
                     }
                 }
             }
@@ -51,7 +52,7 @@ record KnownReplicas(Map<String, List<HostAndPort>> configured, ControlPlane pla
         }
     }
 
-    private void tryToLearn(Shard shard, List<HostAndPort> addresses) {
+    private void tryToLearnReplicas(Shard shard, List<HostAndPort> addresses) {
         var replicas = new ArrayList<NodeEntry>();
         var answers = new ArrayList<StatusReply>();
         try {
@@ -60,8 +61,9 @@ record KnownReplicas(Map<String, List<HostAndPort>> configured, ControlPlane pla
                         .setHost(address.host())
                         .setPort(address.port())
                         .setPeerPort(address.port());
-                var status = plane.channels()
-                        .node(shard, node.build(), ANSWER_MS_MAX)
+                var status = controlPlane
+                        .channels()
+                        .nodeStub(shard, node.build(), ANSWER_TIMEOUT_MS)
                         .status(StatusRequest.getDefaultInstance());
                 answers.add(status);
                 replicas.add(node.setId(status.getNodeId()).build());
@@ -71,12 +73,14 @@ record KnownReplicas(Map<String, List<HostAndPort>> configured, ControlPlane pla
         }
         var masterId = answers.getFirst().getMasterId();
         boolean areDistinct = replicas.stream().map(NodeEntry::getId).distinct().count() == replicas.size();
-        if (!masterId.isEmpty() && areDistinct && answers.stream().allMatch(status -> hasLost(status, masterId))) {
-            learn(shard, shard.master().toBuilder().setId(masterId).build(), replicas);
+        if (!masterId.isEmpty()
+                && areDistinct
+                && answers.stream().allMatch(status -> hasLostMaster(status, masterId))) {
+            proposeReplicas(shard, shard.master().toBuilder().setId(masterId).build(), replicas);
         }
     }
 
-    private static boolean hasLost(StatusReply status, String masterId) {
+    private static boolean hasLostMaster(StatusReply status, String masterId) {
         return status.getRole() != Role.MASTER
                 && !status.getClusterEnabled()
                 && !status.getLinkUp()
@@ -84,15 +88,18 @@ record KnownReplicas(Map<String, List<HostAndPort>> configured, ControlPlane pla
                 && !status.getNodeId().equals(masterId);
     }
 
-    private void learn(Shard shard, NodeEntry master, List<NodeEntry> replicas) {
+    private void proposeReplicas(Shard shard, NodeEntry master, List<NodeEntry> replicas) {
         var learn = Learn.newBuilder()
                 .setShard(shard.name())
                 .setNode(master)
                 .setReplacesSeed(true)
                 .addAllReplicas(replicas);
         try {
-            if (plane.group().propose(ControlEntry.newBuilder().setLearn(learn)).getAccepted()) {
-                events.notice(shard.name() + " is down, and its replicas are those of sentinel known-replica");
+            if (controlPlane
+                    .group()
+                    .propose(ControlEntry.newBuilder().setLearn(learn))
+                    .getAccepted()) {
+                events.logNotice(shard.name() + " is down, and its replicas are those of sentinel known-replica");
             }
         } catch (IOException noMajority) {
             // The next round tries again.

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 /// one. After that, [GroupDiscovery] takes over as long as there are monitored masters.
 final class Membership implements StateListener, AutoCloseable {
     private static final long RETRY_MS = 200;
-    private static final long ADDRESS_CHECK_NS = TimeUnit.SECONDS.toNanos(5);
+    private static final long ADDRESS_CHECK_PERIOD_NS = TimeUnit.SECONDS.toNanos(5);
 
     /// How long a node waits for the group of its new sentinel. Its other changes of that sentinel wait meanwhile.
     private static final Duration NODE_WAIT_MAX = Duration.ofSeconds(20);
@@ -39,75 +39,75 @@ final class Membership implements StateListener, AutoCloseable {
     private static final Comparator<NodeEntry> ANSWERED_FIRST =
             Comparator.comparing((NodeEntry node) -> node.getId().isEmpty()).thenComparing(NodeEntry::getHost);
 
-    private final Supplier<SentinelEntry> self;
-    private final InitialGroup initial;
+    private final Supplier<SentinelEntry> ownEntry;
+    private final InitialGroup initialGroup;
     private final ControlGroup group;
     private final RpcChannels channels;
     private final GroupDiscovery discovery;
     private final Events events;
-    private final Runnable onStart;
+    private final Runnable onRaftStarted;
     private final ControlPlane.Greeting onJoined;
     private final Thread thread = Thread.ofVirtual().name("membership").unstarted(this::run);
-    private final CoalescedTask introduction = new CoalescedTask("introduction", this::joinAgain);
+    private final CoalescedTask rejoinTask = new CoalescedTask("introduction", this::joinAgain);
 
     /// Released by each change of the state.
-    private final Semaphore changes = new Semaphore(0);
+    private final Semaphore stateChangeSignal = new Semaphore(0);
 
-    /// Whether [#locate()] is running.
-    private final AtomicBoolean isLocating = new AtomicBoolean();
+    /// Whether [#exchangeAddresses()] is running.
+    private final AtomicBoolean isExchangingAddresses = new AtomicBoolean();
 
-    private volatile GroupSearch search;
+    private volatile GroupSearch groupSearch;
     private volatile boolean isClosed;
 
     /// Whether this sentinel has been a Raft member since it started, even if the map has never listed it.
     private volatile boolean wasAccepted;
 
     // These are used by the thread that calls start(), and after that only by the thread of this object.
-    private boolean isStarted;
-    private boolean isNew;
+    private boolean isRaftStarted;
+    private boolean isNewToGroup;
     private boolean hasJoined;
-    private boolean hasIntroducedItself;
+    private boolean hasProposedConfiguration;
     private String lastWarning = "";
     private List<List<String>> checkedHosts = List.of();
-    private long checkedAtNs = System.nanoTime();
+    private long addressCheckedAtNs = System.nanoTime();
 
-    /// @param self returns the entry of this sentinel
-    /// @param onStart called when the Raft member has started
+    /// @param ownEntry returns the entry of this sentinel
+    /// @param onRaftStarted called when the Raft member has started
     Membership(
-            Supplier<SentinelEntry> self,
-            InitialGroup initial,
+            Supplier<SentinelEntry> ownEntry,
+            InitialGroup initialGroup,
             ControlGroup group,
             RpcChannels channels,
             GroupDiscovery discovery,
             Events events,
-            Runnable onStart,
+            Runnable onRaftStarted,
             ControlPlane.Greeting onJoined) {
-        this.self = self;
-        this.initial = initial;
+        this.ownEntry = ownEntry;
+        this.initialGroup = initialGroup;
         this.group = group;
         this.channels = channels;
         this.discovery = discovery;
         this.events = events;
-        this.onStart = onStart;
+        this.onRaftStarted = onRaftStarted;
         this.onJoined = onJoined;
-        this.search = new GroupSearch(List.of(), List.of(), channels);
+        this.groupSearch = new GroupSearch(List.of(), List.of(), channels);
     }
 
     /// Does all that needs no other sentinel.
     void prepare() throws IOException, InterruptedException {
-        group.directory().setAsideIfDamaged().ifPresent(events::notice);
+        group.directory().setAsideIfDamaged().ifPresent(events::logNotice);
         if (group.directory().hasData()) {
             try {
                 startRaft();
                 return;
             } catch (DamagedLogException damaged) {
-                events.notice(group.directory().setAside(String.valueOf(damaged.getMessage())));
+                events.logNotice(group.directory().setAside(String.valueOf(damaged.getMessage())));
             }
         }
-        if (initial.isDiscovered()) {
+        if (initialGroup.usesDiscovery()) {
             startRaft();
             try {
-                introduce();
+                joinAndProposeConfiguration();
             } catch (IOException slow) {
                 // The thread of this object tries again.
             }
@@ -117,27 +117,31 @@ final class Membership implements StateListener, AutoCloseable {
     /// Starts the Raft member, unless it runs. Without data, a sentinel with a list of members first asks them for
     /// their group.
     void startRaft() throws IOException, InterruptedException {
-        if (isStarted) {
+        if (isRaftStarted) {
             return;
         }
-        var members = initial.members().await();
-        search = new GroupSearch(
-                members.stream().filter(member -> !member.equals(group.self())).toList(), initial.leaving(), channels);
+        var members = initialGroup.members().await();
+        groupSearch = new GroupSearch(
+                members.stream()
+                        .filter(member -> !member.equals(group.selfAddress()))
+                        .toList(),
+                initialGroup.leavingMembers(),
+                channels);
         if (group.directory().hasData()) {
             group.start(members, List.of());
-        } else if (initial.isDiscovered()) {
-            group.startAlone(self.get().getId());
+        } else if (initialGroup.usesDiscovery()) {
+            group.startAlone(ownEntry.get().getId());
         } else {
-            group.start(members, groupToEnter());
+            group.start(members, awaitGroupToEnter());
         }
-        if (initial.isDiscovered()) {
-            discovery.recover();
-            checkOwnAddress();
+        if (initialGroup.usesDiscovery()) {
+            discovery.recoverInterruptedMove();
+            updateOwnAddressIfDue();
         }
-        isNew = !initial.isDiscovered() && group.isUnknownToLeader();
-        isStarted = true;
-        onStart.run();
-        locateSoon();
+        isNewToGroup = !initialGroup.usesDiscovery() && group.isUnknownToLeader();
+        isRaftStarted = true;
+        onRaftStarted.run();
+        startAddressExchange();
     }
 
     /// Continues in the background.
@@ -148,13 +152,13 @@ final class Membership implements StateListener, AutoCloseable {
     private void run() {
         try {
             while (!isClosed) {
-                changes.drainPermits();
-                step();
+                stateChangeSignal.drainPermits();
+                advanceMembership();
                 // A member that is removed gets no more changes, so one that may join again must keep looking.
-                if (hasIntroducedItself
-                        && !initial.isDiscovered()
-                        && group.state().shards().stream().noneMatch(Shard::plain)) {
-                    changes.acquire();
+                if (hasProposedConfiguration
+                        && !initialGroup.usesDiscovery()
+                        && group.state().shards().stream().noneMatch(Shard::isStandalone)) {
+                    stateChangeSignal.acquire();
                 } else {
                     Thread.sleep(RETRY_MS);
                 }
@@ -164,33 +168,33 @@ final class Membership implements StateListener, AutoCloseable {
         }
     }
 
-    private void step() throws InterruptedException {
+    private void advanceMembership() throws InterruptedException {
         try {
             startRaft();
-            if (initial.isDiscovered()) {
-                checkOwnAddress();
+            if (initialGroup.usesDiscovery()) {
+                updateOwnAddressIfDue();
             }
-            if (hasJoined || !isNew) {
+            if (hasJoined || !isNewToGroup) {
                 discovery.run();
             }
-            if (initial.isDiscovered() ? group.leader().isPresent() : !hasIntroducedItself) {
-                introduce();
+            if (initialGroup.usesDiscovery() ? group.leaderAddress().isPresent() : !hasProposedConfiguration) {
+                joinAndProposeConfiguration();
             }
         } catch (IOException | RuntimeException failed) {
             var reason = String.valueOf(failed.getMessage());
             boolean shouldLog = group.isUnknownToLeader() || failed instanceof RuntimeException;
             if (!isClosed && shouldLog && !lastWarning.equals(reason)) {
                 lastWarning = reason;
-                events.notice("not in the group yet: " + reason);
+                events.logNotice("not in the group yet: " + reason);
             }
         }
     }
 
     /// The address of this sentinel is that of its connections to the other members. Without any, it is that of its
     /// connections to the nodes, as in Redis. It changes if a placeholder is replaced by the real master.
-    private void checkOwnAddress() {
+    private void updateOwnAddressIfDue() {
         var nodes = group.state().shards().stream()
-                .filter(Shard::plain)
+                .filter(Shard::isStandalone)
                 .flatMap(shard -> shard.nodes().stream())
                 .sorted(ANSWERED_FIRST)
                 .map(NodeEntry::getHost)
@@ -198,62 +202,63 @@ final class Membership implements StateListener, AutoCloseable {
                 .toList();
         var members = otherMembers().stream().map(HostAndPort::host).distinct().toList();
         var hosts = List.of(members, nodes);
-        if (hosts.equals(checkedHosts) && System.nanoTime() - checkedAtNs < ADDRESS_CHECK_NS) {
+        if (hosts.equals(checkedHosts) && System.nanoTime() - addressCheckedAtNs < ADDRESS_CHECK_PERIOD_NS) {
             return;
         }
         checkedHosts = hosts;
-        checkedAtNs = System.nanoTime();
-        initial.ownAddress()
-                .find(group.self(), members, nodes)
-                .filter(address -> !address.equals(group.self()))
+        addressCheckedAtNs = System.nanoTime();
+        initialGroup
+                .ownAddressSearch()
+                .find(group.selfAddress(), members, nodes)
+                .filter(address -> !address.equals(group.selfAddress()))
                 .ifPresent(address -> {
-                    events.notice("This sentinel announces itself as " + address);
-                    group.announce(address);
-                    locateSoon();
+                    events.logNotice("This sentinel announces itself as " + address);
+                    group.setSelfAddress(address);
+                    startAddressExchange();
                 });
     }
 
     private List<HostAndPort> otherMembers() {
-        return group.members().stream()
-                .filter(member -> !member.equals(group.self()))
+        return group.memberAddresses().stream()
+                .filter(member -> !member.equals(group.selfAddress()))
                 .toList();
     }
 
     /// Makes this sentinel a member, adds it to the state, and proposes its configuration, as far as that is not done.
-    private void introduce() throws IOException {
-        if (!initial.isDiscovered() && group.isUnknownToLeader()) {
+    private void joinAndProposeConfiguration() throws IOException {
+        if (!initialGroup.usesDiscovery() && group.isUnknownToLeader()) {
             enterGroup();
         }
         if (!group.isUnknownToLeader()) {
             wasAccepted = true;
         }
-        if (!group.state().sentinels().contains(self.get())) {
-            if (!isNew && !initial.isDiscovered() && isReplaced()) {
+        if (!group.state().sentinels().contains(ownEntry.get())) {
+            if (!isNewToGroup && !initialGroup.usesDiscovery() && isReplaced()) {
                 throw new IOException("the group has removed this sentinel while it was down");
             }
             // Tools take the entry in the map as proof that the group no longer depends on its former members.
             if (group.isChangingMembers()) {
                 throw new IOException("the group is still changing its members");
             }
-            var outcome = group.propose(ControlEntry.newBuilder().setJoin(self.get()));
-            if (!outcome.getAccepted() && self.get().getInNode()) {
-                locateSoon(); // the leader may know only a former address
+            var outcome = group.propose(ControlEntry.newBuilder().setJoin(ownEntry.get()));
+            if (!outcome.getAccepted() && ownEntry.get().getInNode()) {
+                startAddressExchange(); // the leader may know only a former address
                 throw new IOException(outcome.getReason());
             }
         }
-        if (hasIntroducedItself) {
+        if (hasProposedConfiguration) {
             return;
         }
-        if (isNew) {
-            removeReplaced();
+        if (isNewToGroup) {
+            removeReplacedSentinels();
         }
         if (!hasJoined) {
             hasJoined = true;
             wasAccepted = true;
-            events.notice("Joined the group of " + group.members().size() + " sentinels");
+            events.logNotice("Joined the group of " + group.memberAddresses().size() + " sentinels");
         }
-        onJoined.joined(group);
-        hasIntroducedItself = true;
+        onJoined.onJoined(group);
+        hasProposedConfiguration = true;
     }
 
     /// Joins the group and replaces the members that are down and not in this sentinel's list.
@@ -261,7 +266,7 @@ final class Membership implements StateListener, AutoCloseable {
     /// If the list is longer, a group of one accepts two new members at once, because a group of two is less
     /// available. Both may send the request; the group accepts only one.
     private void enterGroup() throws IOException {
-        var existing = GroupSearch.group(search.ask());
+        var existing = GroupSearch.firstReportedGroup(groupSearch.askAllForMembers());
         if (existing.isEmpty()) {
             throw new IOException("no other sentinel answers");
         }
@@ -270,47 +275,47 @@ final class Membership implements StateListener, AutoCloseable {
             throw new IOException("accepted, waiting for the group's leader");
         }
         var next = new ArrayList<>(existing);
-        next.removeIf(peer -> search.isGone(peer.member()));
+        next.removeIf(peer -> groupSearch.mayBeReplaced(peer.address()));
         next.add(own);
-        boolean isPair = initial.origin() == InitialGroup.Origin.CONFIGURATION
-                && search.others().size() == 1;
+        boolean isPair = initialGroup.origin() == InitialGroup.Origin.CONFIGURATION
+                && groupSearch.otherSentinels().size() == 1;
         if (next.size() == 2 && !isPair) {
-            next.add(search.outsiders().stream()
+            next.add(groupSearch.findSentinelsWithoutGroup().stream()
                     .findFirst()
                     .orElseThrow(() -> new IOException("waiting for a third sentinel")));
         }
         group.changeMembers(existing, next);
-        events.notice("joined the group with a new data directory");
+        events.logNotice("joined the group with a new data directory");
     }
 
     /// Returns the members of the existing group. If the group still lists a former sentinel at this address, which has
     /// lost its disk, that member is removed first. The removal waits until the other members have a majority.
     ///
     /// @return empty if the sentinels are all new
-    private List<Peer> groupToEnter() throws IOException, InterruptedException {
-        var self = group.self();
-        var limit = initial.origin() == InitialGroup.Origin.NODE ? WaitLimit.of(NODE_WAIT_MAX) : WaitLimit.NONE;
+    private List<Peer> awaitGroupToEnter() throws IOException, InterruptedException {
+        var self = group.selfAddress();
+        var limit = initialGroup.origin() == InitialGroup.Origin.NODE ? WaitLimit.of(NODE_WAIT_MAX) : WaitLimit.NONE;
         // A node names other sentinels only if they have a group, so its sentinel must not create a second one.
-        var existing = initial.origin() == InitialGroup.Origin.OPERATOR
-                ? search.awaitGroup(events)
-                : search.await(events, initial.origin() != InitialGroup.Origin.NODE, limit);
+        var existing = initialGroup.origin() == InitialGroup.Origin.OPERATOR
+                ? groupSearch.awaitGroup(events)
+                : groupSearch.awaitGroupOrAllNew(events, initialGroup.origin() != InitialGroup.Origin.NODE, limit);
         var lastWarning = "";
-        while (existing.stream().anyMatch(peer -> peer.member().equals(self))) {
-            limit.check();
+        while (existing.stream().anyMatch(peer -> peer.address().equals(self))) {
+            limit.throwIfExceeded();
             try {
-                ControlGroup.retire(
+                ControlGroup.removeFormerPeer(
                         existing,
-                        peer -> peer.member().equals(self),
+                        peer -> peer.address().equals(self),
                         other -> channels.sentinel(other.host(), other.port()));
             } catch (IOException noMajority) {
                 if (lastWarning.isEmpty()) {
                     lastWarning = String.valueOf(noMajority.getMessage());
-                    events.notice(
+                    events.logNotice(
                             "this sentinel has lost its data and waits until the others can accept it: " + lastWarning);
                 }
                 Thread.sleep(RETRY_MS);
             }
-            var now = GroupSearch.group(search.ask());
+            var now = GroupSearch.firstReportedGroup(groupSearch.askAllForMembers());
             existing = now.isEmpty() ? existing : now;
         }
         return existing;
@@ -320,7 +325,9 @@ final class Membership implements StateListener, AutoCloseable {
     /// may know this sentinel by a former address.
     private boolean isReplaced() {
         var groups = new GroupSearch(otherMembers(), List.of(), channels)
-                .ask().values().stream().filter(peers -> !peers.isEmpty()).toList();
+                .askAllForMembers().values().stream()
+                        .filter(peers -> !peers.isEmpty())
+                        .toList();
         return !groups.isEmpty()
                 && groups.stream()
                         .flatMap(List::stream)
@@ -330,31 +337,33 @@ final class Membership implements StateListener, AutoCloseable {
     /// Removes the entries of replaced sentinels from the state, no matter which sentinel has replaced them. A
     /// sentinel that joined at the same time may not be in the local list of members yet, but it answers, so its
     /// entry stays.
-    private void removeReplaced() throws IOException {
+    private void removeReplacedSentinels() throws IOException {
         for (var former : group.state().sentinels()) {
             var member = new HostAndPort(former.getHost(), former.getPort());
-            if (!group.members().contains(member) && search.isGone(member)) {
+            if (!group.memberAddresses().contains(member) && groupSearch.mayBeReplaced(member)) {
                 group.propose(ControlEntry.newBuilder().setPart(former.getId()));
             }
         }
     }
 
     /// Starts to exchange addresses with the other members, unless that is running. Does not block.
-    void locateSoon() {
-        if (group.isStarted() && isLocating.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("sentinel addresses").start(this::locate);
+    void startAddressExchange() {
+        if (group.isStarted() && isExchangingAddresses.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("sentinel addresses").start(this::exchangeAddresses);
         }
     }
 
     /// Exchanges current addresses with the other members until the leader has answered. If the machines' addresses
     /// have changed, the members cannot reach each other before this exchange.
-    private void locate() {
+    private void exchangeAddresses() {
         try {
             while (!isClosed && !group.isRemoved()) {
-                var others = new GroupSearch(presentAddresses(), List.of(), channels).locations(group.selfAsPeer());
-                others.forEach(group::moved);
-                var answered = others.stream().map(Peer::member).toList();
-                if (group.leads() || group.leader().map(answered::contains).orElse(false)) {
+                var others = new GroupSearch(currentMemberAddresses(), List.of(), channels)
+                        .askAllForAddresses(group.selfAsPeer());
+                others.forEach(group::updatePeerAddress);
+                var answered = others.stream().map(Peer::address).toList();
+                if (group.isLeader()
+                        || group.leaderAddress().map(answered::contains).orElse(false)) {
                     return;
                 }
                 Thread.sleep(RETRY_MS);
@@ -362,23 +371,23 @@ final class Membership implements StateListener, AutoCloseable {
         } catch (InterruptedException end) {
             Thread.currentThread().interrupt();
         } finally {
-            isLocating.set(false);
+            isExchangingAddresses.set(false);
         }
     }
 
-    private List<HostAndPort> presentAddresses() {
-        return switch (initial.origin()) {
+    private List<HostAndPort> currentMemberAddresses() {
+        return switch (initialGroup.origin()) {
             case DISCOVERY -> otherMembers();
-            case CONFIGURATION, OPERATOR -> search.others();
-            case NODE -> initial.present().get();
+            case CONFIGURATION, OPERATOR -> groupSearch.otherSentinels();
+            case NODE -> initialGroup.currentAddresses().get();
         };
     }
 
     @Override
-    public void applied(ControlState before, ControlState after, ControlEntry entry) {
-        changes.release();
-        if (entry.getPart().equals(self.get().getId())) {
-            introduction.request();
+    public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
+        stateChangeSignal.release();
+        if (entry.getPart().equals(ownEntry.get().getId())) {
+            rejoinTask.requestRun();
         }
     }
 
@@ -387,10 +396,10 @@ final class Membership implements StateListener, AutoCloseable {
     private void joinAgain() {
         try {
             if (!isClosed && !group.isRemoved() && !isReplaced()) {
-                group.propose(ControlEntry.newBuilder().setJoin(self.get()));
+                group.propose(ControlEntry.newBuilder().setJoin(ownEntry.get()));
             }
         } catch (IOException noMajority) {
-            events.notice(
+            events.logNotice(
                     "this sentinel is missing in the cluster map until it is restarted: " + noMajority.getMessage());
         }
     }

@@ -18,57 +18,57 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It works even before the sentinel has found its group, which may take a long time if other sentinels are down.
 final class MonitoringPort implements AutoCloseable {
-    private final LoopWatch loops;
-    private final MetricsPage metrics = new MetricsPage();
-    private final HttpPort http;
-    private volatile @Nullable ControlPlane plane;
+    private final LoopWatch loopWatch;
+    private final MetricsPage metricsPage = new MetricsPage();
+    private final HttpPort httpPort;
+    private volatile @Nullable ControlPlane controlPlane;
 
     /// Starts to listen.
-    MonitoringPort(MetricsConfig config, LoopWatch loops) throws IOException {
-        this.loops = loops;
-        http = new HttpPort(HttpListener.bindAddress(config.bind(), config.port()), null);
-        http.addHealthCheck(
+    MonitoringPort(MetricsConfig config, LoopWatch loopWatch) throws IOException {
+        this.loopWatch = loopWatch;
+        httpPort = new HttpPort(HttpListener.bindAddress(config.bind(), config.port()), null);
+        httpPort.addHealthCheck(
                 "/health/live",
                 "alive",
-                () -> loops.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s"));
-        http.addHealthCheck("/health/ready", "ready", this::notReady);
-        metrics.addCollector(this::ownState);
-        http.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metrics);
+                () -> loopWatch.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s"));
+        httpPort.addHealthCheck("/health/ready", "ready", this::readinessProblems);
+        metricsPage.addCollector(this::scrapeBasicMetrics);
+        httpPort.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metricsPage);
     }
 
     /// Adds the metrics and health checks that are available once the sentinel has started.
-    void watch(ControlPlane started, SentinelRespServer resp) {
-        metrics.addCollector(new InfoMetrics(resp::info));
-        metrics.addCollector(new SentinelMetrics(started, resp));
-        plane = started;
+    void monitorStartedSentinel(ControlPlane startedPlane, SentinelRespServer respServer) {
+        metricsPage.addCollector(new InfoMetrics(respServer::infoLines));
+        metricsPage.addCollector(new SentinelMetrics(startedPlane, respServer));
+        controlPlane = startedPlane;
     }
 
     /// Metrics that are available even before the group is found.
-    private MetricSnapshots ownState() {
+    private MetricSnapshots scrapeBasicMetrics() {
         var scrape = new Scrape();
         scrape.add(
                 "redpoll_sentinel_has_leader",
                 "Whether this sentinel knows the leader of the sentinels.",
-                notReady().isEmpty());
+                readinessProblems().isEmpty());
         scrape.add(
                 "redpoll_loop_stall_seconds",
                 "The longest delay that an event loop caused in the last 30 to 60 s.",
-                loops.longestStallNs() / 1e9);
-        loops.submitProbes();
+                loopWatch.longestStallNs() / 1e9);
+        loopWatch.submitProbes();
         return scrape.snapshots();
     }
 
-    private List<String> notReady() {
-        var started = plane;
+    private List<String> readinessProblems() {
+        var started = controlPlane;
         if (started == null) {
             return List.of("the other sentinels have not been found yet");
         }
-        return started.group().leader().isPresent() ? List.of() : List.of("the sentinels have no leader");
+        return started.group().leaderAddress().isPresent() ? List.of() : List.of("the sentinels have no leader");
     }
 
     @Override
     public void close() {
-        http.close();
-        metrics.close();
+        httpPort.close();
+        metricsPage.close();
     }
 }

@@ -32,11 +32,11 @@ final class OwnAddress {
             return new HostAndPort(announced, port);
         }
         for (var peer : config.peers()) {
-            if (peer.port() == port && isHere(peer.host())) {
+            if (peer.port() == port && isThisMachine(peer.host())) {
                 return peer;
             }
         }
-        return new HostAndPort(host(config), port);
+        return new HostAndPort(guessHost(config), port);
     }
 
     /// The announced address if there is one. Otherwise `askedHost`, at which an operator has reached this sentinel,
@@ -49,22 +49,23 @@ final class OwnAddress {
         if (announced != null) {
             return new HostAndPort(announced, port);
         }
-        boolean isReachable = !isLocal(askedHost) || others.stream().allMatch(other -> isLocal(other.host()));
-        return new HostAndPort(isReachable ? askedHost : outward(), port);
+        boolean isReachable = !isLoopback(askedHost) || others.stream().allMatch(other -> isLoopback(other.host()));
+        return new HostAndPort(isReachable ? askedHost : findExternalAddress(), port);
     }
 
-    /// The address from which this machine reaches the other members, or else the first of `nodes` that is not a
-    /// loopback address, unless `sentinel announce-ip` or `bind` rule that out. Empty if there is no such host.
+    /// The address from which this machine reaches the other members, or else the first of `nodeHosts` that is not
+    /// a loopback address, unless `sentinel announce-ip` or `bind` rule that out. Empty if there is no such host.
     ///
     /// Members come first, because a master may be on a network that they cannot reach, such as a Docker bridge.
     ///
-    /// @param present stays if it leads to any member. Otherwise members could swap networks for ever
-    static Optional<HostAndPort> towards(
-            SentinelConfig config, HostAndPort present, List<String> members, List<String> nodes) {
+    /// @param currentAddress stays if it leads to any member. Otherwise members could swap networks for ever
+    static Optional<HostAndPort> findByRoutes(
+            SentinelConfig config, HostAndPort currentAddress, List<String> memberHosts, List<String> nodeHosts) {
         long deadlineNs = System.nanoTime() + HostLookups.SEARCH_NS_MAX;
         int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         return Optional.ofNullable(config.announceHost())
-                .or(() -> choose(present.host(), members, nodes, host -> route(config, host, deadlineNs)))
+                .or(() -> chooseSourceHost(
+                        currentAddress.host(), memberHosts, nodeHosts, host -> probeRoute(config, host, deadlineNs)))
                 .map(host -> new HostAndPort(host, port));
     }
 
@@ -73,12 +74,12 @@ final class OwnAddress {
     record Route(String source, boolean isRemote) {}
 
     /// Asks for as few routes as possible, because each may need a name lookup.
-    static Optional<String> choose(
-            String present, List<String> members, List<String> nodes, Function<String, Optional<Route>> routes) {
+    static Optional<String> chooseSourceHost(
+            String currentHost, List<String> members, List<String> nodes, Function<String, Optional<Route>> routes) {
         var first = Optional.<String>empty();
         for (var member : members) {
             var source = routes.apply(member).filter(Route::isRemote).map(Route::source);
-            if (source.filter(present::equals).isPresent()) {
+            if (source.filter(currentHost::equals).isPresent()) {
                 return source;
             }
             first = first.or(() -> source);
@@ -90,7 +91,7 @@ final class OwnAddress {
     }
 
     /// Connecting a datagram socket sends nothing, so this also works if the host is down.
-    private static Optional<Route> route(SentinelConfig config, String host, long deadlineNs) {
+    private static Optional<Route> probeRoute(SentinelConfig config, String host, long deadlineNs) {
         int timeoutMs = (int) TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime());
         try (var socket = new DatagramSocket()) {
             var destination = HostLookups.KNOWN_HOSTS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
@@ -99,7 +100,7 @@ final class OwnAddress {
             if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScope(source)) {
                 return Optional.empty();
             }
-            return bound(config, withoutScope(source.getHostAddress()))
+            return restrictToBindAddresses(config, withoutScope(source.getHostAddress()))
                     .map(address -> new Route(address, !source.equals(destination.getAddress())));
         } catch (IOException noRoute) {
             return Optional.empty();
@@ -111,19 +112,19 @@ final class OwnAddress {
         return address instanceof Inet6Address && address.isLinkLocalAddress();
     }
 
-    private static Optional<String> bound(SentinelConfig config, String source) {
-        var bound = BindAddresses.reachableHosts(config.bind());
+    private static Optional<String> restrictToBindAddresses(SentinelConfig config, String source) {
+        var bound = BindAddresses.reachableHosts(config.bindAddresses());
         return bound.contains(source) || bound.contains("0.0.0.0") || bound.contains("::")
                 ? Optional.of(source)
-                : bound.stream().filter(host -> !isLocal(host)).findFirst();
+                : bound.stream().filter(host -> !isLoopback(host)).findFirst();
     }
 
-    private static boolean isLocal(String host) {
+    private static boolean isLoopback(String host) {
         return host.equals("localhost") || host.startsWith("127.") || host.equals("::1");
     }
 
     /// Whether a host is this machine. If the name resolves to several addresses, one local address is enough.
-    static boolean isHere(String host) throws SocketException {
+    static boolean isThisMachine(String host) throws SocketException {
         for (var address : addressesOf(host)) {
             if (address.isLoopbackAddress() || NetworkInterface.getByInetAddress(address) != null) {
                 return true;
@@ -142,40 +143,40 @@ final class OwnAddress {
 
     /// Guesses the address at which others reach this machine: the first specific address in `bind`. Without one, it is
     /// the loopback address if all others are on this machine, and otherwise an external address.
-    private static String host(SentinelConfig config) throws SocketException {
-        var bound = BindAddresses.reachableHosts(config.bind()).stream()
+    private static String guessHost(SentinelConfig config) throws SocketException {
+        var bound = BindAddresses.reachableHosts(config.bindAddresses()).stream()
                 .filter(address -> !address.equals("0.0.0.0") && !address.startsWith("::"))
                 .findFirst();
         if (bound.isPresent()) {
             return bound.get();
         }
-        return areOthersLocal(config) ? "127.0.0.1" : outward();
+        return areAllOthersOnLoopback(config) ? "127.0.0.1" : findExternalAddress();
     }
 
     /// Whether all configured masters and sentinels are named by a loopback address.
-    static boolean areOthersLocal(SentinelConfig config) {
+    static boolean areAllOthersOnLoopback(SentinelConfig config) {
         var masters = config.masters().stream().flatMap(master -> {
             var address = master.address();
             return address == null ? Stream.<String>empty() : Stream.of(address.host());
         });
         return Stream.concat(masters, config.peers().stream().map(HostAndPort::host))
-                .allMatch(OwnAddress::isLocal);
+                .allMatch(OwnAddress::isLoopback);
     }
 
-    private static String outward() throws SocketException {
+    private static String findExternalAddress() throws SocketException {
         var addresses = new ArrayList<InetAddress>();
         for (var network : NetworkInterface.networkInterfaces().toList()) {
             if (!network.isLoopback() && network.isUp()) {
                 network.inetAddresses().forEach(addresses::add);
             }
         }
-        return outward(addresses);
+        return chooseExternalAddress(addresses);
     }
 
     /// The first IPv4 address, or else the first IPv6 address that other machines can use; loopback if there is none.
     ///
     /// @param addresses the addresses of this machine, without loopback addresses
-    static String outward(List<InetAddress> addresses) {
+    static String chooseExternalAddress(List<InetAddress> addresses) {
         return addresses.stream()
                 .filter(address -> !needsScope(address))
                 .min(Comparator.comparing(address -> address instanceof Inet6Address))

@@ -48,9 +48,9 @@ import org.jspecify.annotations.Nullable;
 /// A sentinel process: reads its configuration, joins the group, serves clients until SIGTERM or SHUTDOWN.
 public final class Sentinel implements AutoCloseable {
     /// The lock on the data directory, held as long as the process runs.
-    private static final AtomicReference<DataDirectory> LOCK = new AtomicReference<>();
+    private static final AtomicReference<DataDirectory> LOCKED_DIRECTORY = new AtomicReference<>();
 
-    private static final int FAILED = 1;
+    private static final int EXIT_FAILURE = 1;
     private static final int MESSAGE_BYTES_MAX = 4 << 20;
 
     private static final String USAGE = "Usage: redpoll-sentinel /path/to/sentinel.conf [--directive value …]";
@@ -59,14 +59,14 @@ public final class Sentinel implements AutoCloseable {
     private static final Map<String, String> HELP_TEXTS =
             Map.of("-v", Version.VERSION_LINE, "--version", Version.VERSION_LINE, "-h", USAGE, "--help", USAGE);
 
-    private final @Nullable MonitoringPort monitoring;
+    private final @Nullable MonitoringPort monitoringPort;
     private final TlsContext tls = new TlsContext();
     private final PeerServer peerServer = new PeerServer(MESSAGE_BYTES_MAX);
-    private final ControlPlane plane;
-    private final SentinelRespServer resp;
-    private final FileUpdates updates;
-    private final @Nullable Thread creation;
-    private final Thread knownReplicas;
+    private final ControlPlane controlPlane;
+    private final SentinelRespServer respServer;
+    private final FileUpdates fileUpdates;
+    private final @Nullable Thread clusterCreationThread;
+    private final Thread knownReplicasThread;
 
     /// Starts everything, and returns when clients are served. Does not wait for other sentinels.
     ///
@@ -77,10 +77,14 @@ public final class Sentinel implements AutoCloseable {
 
     /// Like [#Sentinel(SentinelConfig, SentinelLog)].
     ///
-    /// @param loops the monitor to which this sentinel adds its event loops
-    /// @param onRelease restarts this sentinel under a given address, so that it can join another group, and
-    ///     returns at once; null if a restart is not possible
-    Sentinel(SentinelConfig config, SentinelLog log, LoopWatch loops, @Nullable Consumer<HostAndPort> onRelease)
+    /// @param loopWatch the monitor to which this sentinel adds its event loops
+    /// @param restartToJoinGroup restarts this sentinel under a given address, so that it can join another group,
+    ///     and returns at once; null if a restart is not possible
+    Sentinel(
+            SentinelConfig config,
+            SentinelLog log,
+            LoopWatch loopWatch,
+            @Nullable Consumer<HostAndPort> restartToJoinGroup)
             throws IOException, InterruptedException {
         try {
             tls.configure(config.tls());
@@ -89,10 +93,10 @@ public final class Sentinel implements AutoCloseable {
         }
         log.configure(config.directives().config().subscribe(ProcessConfig::of, log::configure));
         var events = new Events(log);
-        monitoring = monitoring(config.metrics(), loops, log);
+        monitoringPort = openMonitoringPort(config.metrics(), loopWatch, log);
         var id = Identity.of(config.directory(), config.id());
         var logins = new ConfiguredLogins(config);
-        updates = new FileUpdates(config.file(), id, events);
+        fileUpdates = new FileUpdates(config.file(), id, events);
         var assigned = AssignedGroup.read(config.directory());
         HostAndPort self;
         InitialGroup initial;
@@ -100,13 +104,13 @@ public final class Sentinel implements AutoCloseable {
             self = OwnAddress.of(config);
             initial = InitialGroup.of(config, self);
         } else {
-            var group = assigned.movedTo(config);
+            var group = assigned.withConfiguredAddresses(config);
             self = group.self();
-            initial = assignedGroup(group, config, log, events);
+            initial = prepareAssignedGroup(group, config, log, events);
         }
         log.notice("Sentinel ID is " + id);
-        var proposals = new FileProposals(config, events, updates);
-        plane = new ControlPlane(
+        var proposals = new FileProposals(config, events, fileUpdates);
+        controlPlane = new ControlPlane(
                 id,
                 config.directory(),
                 self,
@@ -114,38 +118,39 @@ public final class Sentinel implements AutoCloseable {
                 logins,
                 tls,
                 initial,
-                config.timing(),
+                config.raftTiming(),
                 events,
                 proposals::propose);
-        if (onRelease != null) {
-            plane.attachment().onRelease(request -> {
-                var next = addressFor(config, request);
-                onRelease.accept(next);
+        if (restartToJoinGroup != null) {
+            controlPlane.attachmentService().onRelease(request -> {
+                var next = ownAddressFor(config, request);
+                restartToJoinGroup.accept(next);
                 return next;
             });
         }
-        plane.group().listen(logins);
+        controlPlane.group().addListener(logins);
         try {
-            resp = new SentinelRespServer(config, plane, peerServer, tls, events, loops, Sentinel::beginExit);
+            respServer = new SentinelRespServer(
+                    config, controlPlane, peerServer, tls, events, loopWatch, Sentinel::beginExit);
         } catch (IOException wrong) {
-            plane.close();
+            controlPlane.close();
             throw wrong;
         }
-        creation = clusterCreation(config, events);
-        knownReplicas = Thread.ofVirtual()
+        clusterCreationThread = startClusterCreation(config, events);
+        knownReplicasThread = Thread.ofVirtual()
                 .name("known replicas")
-                .start(new KnownReplicas(config.knownReplicas(), plane, events));
+                .start(new KnownReplicas(config.knownReplicas(), controlPlane, events));
         try {
-            plane.prepare();
-            resp.listen();
+            controlPlane.prepare();
+            respServer.listen();
         } catch (IOException failed) {
             close();
             throw failed;
         }
-        plane.start();
-        loops.add(List.of(plane.channels().loop()));
-        if (monitoring != null) {
-            monitoring.watch(plane, resp);
+        controlPlane.start();
+        loopWatch.add(List.of(controlPlane.channels().loop()));
+        if (monitoringPort != null) {
+            monitoringPort.monitorStartedSentinel(controlPlane, respServer);
         }
         log.notice("Running mode=sentinel, port=" + config.mainPort() + ".");
     }
@@ -155,23 +160,25 @@ public final class Sentinel implements AutoCloseable {
         Thread.ofVirtual().name("shutdown").start(() -> System.exit(0));
     }
 
-    private InitialGroup assignedGroup(AssignedGroup group, SentinelConfig config, SentinelLog log, Events events)
-            throws IOException {
-        if (config.announceHost() == null && !OwnAddress.isHere(group.self().host())) {
+    private InitialGroup prepareAssignedGroup(
+            AssignedGroup group, SentinelConfig config, SentinelLog log, Events events) throws IOException {
+        if (config.announceHost() == null
+                && !OwnAddress.isThisMachine(group.self().host())) {
             log.warning("The other sentinels know this one as " + group.self() + ", which is not an address of this"
                     + " machine. If the address has changed, set sentinel announce-ip to the new one, or better to"
                     + " a permanent host name, and sentinel peers to the addresses of all sentinels");
         }
-        group.forgetFormer(config.directory());
-        return InitialGroup.named(
+        group.deleteFormerGroupData(config.directory());
+        return InitialGroup.withListedMembers(
                 InitialGroup.Origin.OPERATOR,
-                () -> group.await(config.directory(), peerServer, events).members(),
+                () -> group.awaitAssignment(config.directory(), peerServer, events)
+                        .members(),
                 config.knownSentinels());
     }
 
-    private static HostAndPort addressFor(SentinelConfig config, ReleaseRequest request) {
+    private static HostAndPort ownAddressFor(SentinelConfig config, ReleaseRequest request) {
         var others = request.getGroupList().stream()
-                .map(peer -> Peer.of(peer).member())
+                .map(peer -> Peer.of(peer).address())
                 .toList();
         try {
             return OwnAddress.of(config, request.getAskedHost(), others);
@@ -182,13 +189,13 @@ public final class Sentinel implements AutoCloseable {
 
     /// Opens the monitoring port. Returns null if it is disabled, or if another process listens on it: a sentinel
     /// without metrics is better than no sentinel.
-    private static @Nullable MonitoringPort monitoring(MetricsConfig config, LoopWatch loops, SentinelLog log)
-            throws IOException {
+    private static @Nullable MonitoringPort openMonitoringPort(
+            MetricsConfig config, LoopWatch loopWatch, SentinelLog log) throws IOException {
         if (config.port() == 0) {
             return null;
         }
         try {
-            return new MonitoringPort(config, loops);
+            return new MonitoringPort(config, loopWatch);
         } catch (IOException e) {
             if (!BindAddresses.isPortInUseError(e)) {
                 throw new IOException("Could not listen on port " + config.port() + " (metrics): " + e.getMessage(), e);
@@ -200,28 +207,33 @@ public final class Sentinel implements AutoCloseable {
         }
     }
 
-    private @Nullable Thread clusterCreation(SentinelConfig config, Events events) {
-        var size = config.newCluster();
+    private @Nullable Thread startClusterCreation(SentinelConfig config, Events events) {
+        var size = config.newClusterSize();
         return size == null
                 ? null
                 : Thread.ofVirtual()
                         .name("cluster creation")
-                        .start(new ClusterCreation(size, plane.group(), plane.control(), plane.channels(), events));
+                        .start(new ClusterCreation(
+                                size,
+                                controlPlane.group(),
+                                controlPlane.controlService(),
+                                controlPlane.channels(),
+                                events));
     }
 
     @Override
     public void close() throws IOException {
-        plane.control().resign();
-        if (creation != null) {
-            creation.interrupt();
+        controlPlane.controlService().resignLeadership();
+        if (clusterCreationThread != null) {
+            clusterCreationThread.interrupt();
         }
-        knownReplicas.interrupt();
-        resp.close();
+        knownReplicasThread.interrupt();
+        respServer.close();
         peerServer.close();
-        plane.close();
-        updates.close();
-        if (monitoring != null) {
-            monitoring.close();
+        controlPlane.close();
+        fileUpdates.close();
+        if (monitoringPort != null) {
+            monitoringPort.close();
         }
         tls.close();
     }
@@ -240,30 +252,30 @@ public final class Sentinel implements AutoCloseable {
             if (config.process().isDaemon() && !systemd.isNotifyingSystemd() && !Daemon.isBackgroundProcess()) {
                 System.exit(Daemon.startInBackground(new byte[0]));
             }
-            var data = DataDirectory.claim(config);
-            LOCK.set(data);
-            run(config.withDirectory(data.path()), file.withoutEffect(), systemd);
+            var data = DataDirectory.openAndLock(config);
+            LOCKED_DIRECTORY.set(data);
+            run(config.withDirectory(data.path()), file.ignoredDirectives(), systemd);
         } catch (ConfigFileException wrong) {
             System.err.println(wrong.report());
-            System.exit(FAILED);
+            System.exit(EXIT_FAILURE);
         } catch (InterruptedException ended) {
-            System.exit(FAILED);
+            System.exit(EXIT_FAILURE);
         } catch (IOException failed) {
             System.err.println("Fatal: " + failed.getMessage());
-            System.exit(FAILED);
+            System.exit(EXIT_FAILURE);
         }
     }
 
     /// The start counts as successful before the other sentinels are found, because they may be started after this one.
-    private static void run(SentinelConfig config, List<String> withoutEffect, ServiceManager systemd)
+    private static void run(SentinelConfig config, List<String> ignoredDirectives, ServiceManager systemd)
             throws IOException, InterruptedException {
-        var log = new SentinelLog(output(config.process().logFile()), Clock.system(ZoneId.systemDefault()));
+        var log = new SentinelLog(openLogOutput(config.process().logFile()), Clock.system(ZoneId.systemDefault()));
         log.configure(config.process());
-        log.captureLibraries();
+        log.redirectLibraryLogs();
         RedisLogFormatter.logUncaughtExceptions();
         log.notice("The data of this sentinel is in " + config.directory());
-        if (!withoutEffect.isEmpty()) {
-            log.notice("Directives without effect: " + String.join(", ", withoutEffect));
+        if (!ignoredDirectives.isEmpty()) {
+            log.notice("Directives without effect: " + String.join(", ", ignoredDirectives));
         }
         if (ServiceManager.isSupervisorMissing(config.process().supervised())) {
             log.warning("supervised " + config.process().supervised()
@@ -284,7 +296,7 @@ public final class Sentinel implements AutoCloseable {
         }
         Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> {
             systemd.reportStopping();
-            end(sentinel, config, log);
+            shutDownAndHalt(sentinel, config, log);
         }));
     }
 
@@ -297,14 +309,14 @@ public final class Sentinel implements AutoCloseable {
         }
     }
 
-    private static PrintStream output(String logFile) throws IOException {
+    private static PrintStream openLogOutput(String logFile) throws IOException {
         return logFile.isEmpty()
                 ? System.out
                 : new PrintStream(new LogFile(Path.of(logFile)), true, StandardCharsets.UTF_8);
     }
 
     /// Ends with status 0 after SIGTERM, as Redis does.
-    private static void end(SentinelProcess sentinel, SentinelConfig config, SentinelLog log) {
+    private static void shutDownAndHalt(SentinelProcess sentinel, SentinelConfig config, SentinelLog log) {
         log.warning("Sentinel is now exiting");
         try {
             sentinel.close();

@@ -12,37 +12,37 @@ import org.jspecify.annotations.Nullable;
 
 /// Runs the sentinel of a process. Restarts it within the process when an operator moves it to another group.
 final class SentinelProcess implements AutoCloseable {
-    private static final int FAILED = 1;
+    private static final int EXIT_FAILURE = 1;
     private static final int HEAP_WAIT_SECONDS_MAX = 60;
 
     private final SentinelConfig config;
     private final SentinelLog log;
-    private final LoopWatch loops;
+    private final LoopWatch loopWatch;
 
     /// Null while the sentinel starts.
     private @Nullable Sentinel sentinel;
 
-    private boolean isReleased;
+    private boolean isRestarting;
     private volatile int exitStatus;
 
-    SentinelProcess(SentinelConfig config, SentinelLog log, LoopWatch loops) {
+    SentinelProcess(SentinelConfig config, SentinelLog log, LoopWatch loopWatch) {
         this.config = config;
         this.log = log;
-        this.loops = loops;
+        this.loopWatch = loopWatch;
     }
 
     /// Starts the sentinel, and returns when it serves clients.
     void start() throws IOException, InterruptedException {
-        var started = new Sentinel(config, log, loops, this::release);
+        var started = new Sentinel(config, log, loopWatch, this::restartToJoinGroup);
         synchronized (this) {
             sentinel = started;
             notifyAll();
         }
     }
 
-    private synchronized void release(HostAndPort self) {
-        if (!isReleased) {
-            isReleased = true;
+    private synchronized void restartToJoinGroup(HostAndPort self) {
+        if (!isRestarting) {
+            isRestarting = true;
             // Not a daemon thread: while the sentinel restarts, no other thread keeps the process alive.
             Thread.ofPlatform().daemon(false).name("release").start(() -> restart(self));
         }
@@ -52,32 +52,32 @@ final class SentinelProcess implements AutoCloseable {
         try {
             awaitStart();
             close();
-            awaitHeap();
+            awaitFreeHeap();
             config.directives().config().removeListeners();
-            AssignedGroup.release(config.directory(), self);
+            AssignedGroup.clearAssignment(config.directory(), self);
             synchronized (this) {
-                isReleased = false;
+                isRestarting = false;
             }
             start();
         } catch (IOException | RuntimeException failed) {
             log.warning("Fatal: " + ErrorText.of(failed));
-            fail();
+            exitWithFailure();
         } catch (InterruptedException ended) {
-            fail();
+            exitWithFailure();
         }
     }
 
     /// Work that a former sentinel has begun keeps all its data in the heap until it ends.
-    private static void awaitHeap() throws InterruptedException {
+    private static void awaitFreeHeap() throws InterruptedException {
         long bytes = Runtime.getRuntime().maxMemory() / 4;
         for (int seconds = 0; seconds < HEAP_WAIT_SECONDS_MAX && !MeasuredHeap.hasRoom(bytes); seconds++) {
             TimeUnit.SECONDS.sleep(1);
         }
     }
 
-    private void fail() {
-        exitStatus = FAILED;
-        System.exit(FAILED);
+    private void exitWithFailure() {
+        exitStatus = EXIT_FAILURE;
+        System.exit(EXIT_FAILURE);
     }
 
     /// The status with which the process must end: 0 unless a restart has failed.

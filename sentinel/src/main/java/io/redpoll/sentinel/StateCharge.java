@@ -10,21 +10,21 @@ import io.redpoll.sentinel.state.StateLimits;
 /// Charges a large state of a sentinel inside a node to the share for commands, from which its limits are derived.
 /// Otherwise the node's commands could use the same heap. Safe for any thread.
 final class StateCharge implements StateListener, AutoCloseable {
-    private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
+    private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
     private boolean isClosed;
 
     /// A small state fits the heap that no owner gets, and commands always keep half of their share.
     @Override
-    public synchronized void applied(ControlState before, ControlState after, ControlEntry entry) {
+    public synchronized void onApplied(ControlState before, ControlState after, ControlEntry entry) {
         if (!isClosed) {
-            long bytes = StateLimits.usedBytes(after.snapshot()) - heap.bytesMax() / 4;
-            heap.charge(Math.clamp(bytes, 0, heap.bytesMax() / 2) - heap.usedBytes());
+            long bytes = StateLimits.usedBytes(after.snapshot()) - heapAccount.bytesMax() / 4;
+            heapAccount.charge(Math.clamp(bytes, 0, heapAccount.bytesMax() / 2) - heapAccount.usedBytes());
         }
     }
 
     @Override
     public synchronized void close() {
         isClosed = true;
-        heap.release(heap.usedBytes());
+        heapAccount.release(heapAccount.usedBytes());
     }
 }

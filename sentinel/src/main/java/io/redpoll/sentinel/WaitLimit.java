@@ -14,7 +14,7 @@ interface WaitLimit {
     ///
     /// @throws SocketTimeoutException if the time is over
     /// @throws InterruptedException if this thread serves a gRPC call whose caller has left
-    void check() throws IOException, InterruptedException;
+    void throwIfExceeded() throws IOException, InterruptedException;
 
     /// A limit that begins now.
     static WaitLimit of(Duration timeout) {

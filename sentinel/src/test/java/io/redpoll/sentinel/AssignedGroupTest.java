@@ -44,20 +44,20 @@ class AssignedGroupTest {
 
     /// Otherwise `attach` would tell the group an address where nobody reaches this sentinel.
     @Test
-    void waitingSentinelHasItsPresentAddress() throws Exception {
-        AssignedGroup.release(directory, FORMER);
-        var waiting = Objects.requireNonNull(AssignedGroup.read(directory)).movedTo(config());
+    void waitingSentinelUsesItsCurrentAddress() throws Exception {
+        AssignedGroup.clearAssignment(directory, FORMER);
+        var waiting = Objects.requireNonNull(AssignedGroup.read(directory)).withConfiguredAddresses(config());
         assertEquals(new AssignedGroup(PRESENT, List.of()), waiting);
     }
 
     @Test
     void attachedSentinelLooksForOthersAtAllTheirAddresses() throws Exception {
-        var attached = new AssignedGroup(FORMER, List.of(OTHER)).movedTo(config());
+        var attached = new AssignedGroup(FORMER, List.of(OTHER)).withConfiguredAddresses(config());
         assertEquals(new AssignedGroup(PRESENT, List.of(OTHER, MOVED)), attached);
     }
 
     @Test
-    void addressThatCouldNotBeReadAgainIsNotSaved() throws Exception {
+    void unparsableAddressIsNotSaved() throws Exception {
         whileWaiting((stub, _) -> {
             assertThrows(StatusRuntimeException.class, () -> stub.enter(request("a\nb", 1)));
             assertNull(AssignedGroup.read(directory));
@@ -100,8 +100,8 @@ class AssignedGroupTest {
                 PeerChannels.anonymous().builderFor(self.host(), self.port()).build();
         try (var port = new PeerPort(self)) {
             var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
-            var waiting =
-                    new FutureTask<>(() -> new AssignedGroup(self, List.of()).await(directory, port.server(), events));
+            var waiting = new FutureTask<>(
+                    () -> new AssignedGroup(self, List.of()).awaitAssignment(directory, port.server(), events));
             Thread.startVirtualThread(waiting);
             var stub = AttachmentGrpc.newBlockingStub(channel);
             Await.until(

@@ -41,7 +41,7 @@ class ChannelLimitsTest {
 
     /// An exception would end the health checks of the other nodes, too.
     @Test
-    void invalidHostGetsAChannelLikeAnUnknownOne() {
+    void invalidHostIsTreatedLikeAnUnknownHost() {
         for (var host : List.of("", "a b", "[", "a_?b", "a_ %", "a\nb")) {
             assertFalse(channels.sentinel(host, 1).isShutdown());
         }
@@ -81,9 +81,9 @@ class ChannelLimitsTest {
             });
             var breaks = new Semaphore(0);
             var other = SentinelEntry.newBuilder().setHost(master.host()).setPort(master.port());
-            var probe = channels.opinions(other.build(), new Probe.Listener<>() {
+            var probe = channels.newOpinionsProbe(other.build(), new Probe.Listener<>() {
                 @Override
-                public void answered(OpinionsReply reply) {}
+                public void onReply(OpinionsReply reply) {}
 
                 @Override
                 public void onDisconnect(boolean refused) {
@@ -93,7 +93,7 @@ class ChannelLimitsTest {
             for (int i = 0; i < 3; i++) {
                 var channel = channels.sentinel(master.host(), master.port());
                 assertFalse(channel.isShutdown());
-                channels.loop().execute(probe::ask);
+                channels.loop().execute(probe::sendRequest);
                 assertTrue(breaks.tryAcquire(30, TimeUnit.SECONDS));
                 assertTrue(channel.awaitTermination(4, TimeUnit.SECONDS));
             }

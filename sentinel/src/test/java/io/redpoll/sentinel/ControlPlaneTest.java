@@ -150,7 +150,7 @@ class ControlPlaneTest {
                 "",
                 sentinels
                         .get(0)
-                        .control()
+                        .controlService()
                         .propose(Proposal.newBuilder().setAssign(removal).build())
                         .getReason());
         Await.until("the changes lead to the sentinel's map", () -> {
@@ -175,13 +175,13 @@ class ControlPlaneTest {
     }
 
     @Test
-    void removedSentinelForgetsTheNodesWhoseCallsItEnds() throws Exception {
+    void removedSentinelForgetsTheNodesItDisconnects() throws Exception {
         sentinels.createCluster();
-        var control = sentinels.get(0).control();
+        var control = sentinels.get(0).controlService();
         watch(Announcement.newBuilder().setNode(NodeEntry.newBuilder().setId("e".repeat(40))));
         Await.until("the node is known", () -> control.newNodes().size() == 1);
 
-        sentinels.get(1).group().keepOnly(sentinels.members.subList(1, 3));
+        sentinels.get(1).group().keepOnlyMembers(sentinels.members.subList(1, 3));
 
         Await.until("the node is forgotten", () -> control.newNodes().isEmpty());
     }
@@ -303,11 +303,11 @@ class ControlPlaneTest {
         nodes.get(2).copy(nodes.get(0));
         long started = System.nanoTime();
         var follower = sentinels.all().stream()
-                .filter(sentinel -> !sentinel.group().leads())
+                .filter(sentinel -> !sentinel.group().isLeader())
                 .findFirst()
                 .orElseThrow();
         var reply = follower.channels()
-                .control("127.0.0.1", follower.group().self().port(), 5_000)
+                .controlStub("127.0.0.1", follower.group().selfAddress().port(), 5_000)
                 .handOver(HandOverRequest.newBuilder()
                         .setNodeId(nodes.get(0).id())
                         .build());
@@ -331,25 +331,25 @@ class ControlPlaneTest {
         nodes.get(2).copy(nodes.get(0));
         sentinels.stop(sentinels.leaderIndex());
         var asked = sentinels.all().stream()
-                .filter(sentinel -> !sentinel.group().leads())
+                .filter(sentinel -> !sentinel.group().isLeader())
                 .findFirst()
                 .orElseThrow();
         var promotion = HandOverRequest.newBuilder()
                 .setNodeId(nodes.get(2).id())
                 .setGoal(HandOverGoal.TO_LEAD)
                 .build();
-        var reply = asked.control().handOver(promotion);
+        var reply = asked.controlService().handOver(promotion);
         assertTrue(reply.getDone(), reply.getReason());
         assertEquals(nodes.get(2).id(), reply.getMaster());
         assertTrue(nodes.get(2).isMaster());
 
         long epoch = nodes.get(2).epoch();
-        assertTrue(asked.control().handOver(promotion).getDone());
+        assertTrue(asked.controlService().handOver(promotion).getDone());
         assertEquals(epoch, nodes.get(2).epoch(), "what is done is not done again");
 
-        var forwarded = asked.control()
+        var forwarded = asked.controlService()
                 .handOver(promotion.toBuilder().setForwarded(true).build());
-        assertEquals(!asked.group().leads(), forwarded.getNotLeading(), "forwarded once, not in circles");
+        assertEquals(!asked.group().isLeader(), forwarded.getNotLeading(), "forwarded once, not in circles");
     }
 
     /// A request that went on would keep the whole sentinel in the heap, besides its successor.
@@ -360,8 +360,8 @@ class ControlPlaneTest {
         sentinels.stop(0);
         var request = HandOverRequest.newBuilder().setNodeId(nodes.get(0).id()).build();
 
-        var reply =
-                assertTimeout(Duration.ofSeconds(10), () -> stopped.control().handOver(request));
+        var reply = assertTimeout(
+                Duration.ofSeconds(10), () -> stopped.controlService().handOver(request));
 
         assertFalse(reply.getDone());
     }
@@ -384,7 +384,7 @@ class ControlPlaneTest {
 
         var forced = sentinels
                 .any()
-                .control()
+                .controlService()
                 .handOver(HandOverRequest.newBuilder()
                         .setNodeId(replica.id())
                         .setGoal(HandOverGoal.TO_LEAD)
@@ -421,7 +421,7 @@ class ControlPlaneTest {
     private ProposalReply forget(FakeNode node) throws IOException {
         return sentinels
                 .any()
-                .control()
+                .controlService()
                 .propose(Proposal.newBuilder()
                         .setForget(ForgetNode.newBuilder().setNodeId(node.id()))
                         .build());

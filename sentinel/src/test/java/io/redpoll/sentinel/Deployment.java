@@ -121,7 +121,7 @@ final class Deployment implements AutoCloseable {
             }
         };
         var lines = new SentinelLog(out, Clock.system(ZoneId.systemDefault()));
-        lines.captureLibraries();
+        lines.redirectLibraryLogs();
         sentinels.put(port, new Sentinel(config, lines));
         return port;
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 class FirstSentinelTest {
     @Test
     @Rotates
-    void onlySentinelIsReplacedAfterARestartOfItsNode(@TempDir Path directory) throws Exception {
+    void soleSentinelIsReplacedAfterItsNodeRestarts(@TempDir Path directory) throws Exception {
         try (var all = new Deployment(directory)) {
             int owner = all.node(" --cluster-enabled yes");
             int host = all.node(" --cluster-enabled yes");

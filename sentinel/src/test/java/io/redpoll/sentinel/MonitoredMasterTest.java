@@ -158,7 +158,7 @@ class MonitoredMasterTest {
                 () -> sentinels
                         .get(sentinels.leaderIndex())
                         .supervisors()
-                        .refusal(sentinels.shard("mymaster"))
+                        .failoverRefusal(sentinels.shard("mymaster"))
                         .orElse("")
                         .contains("cluster mode"));
         assertEquals("", sentinels.shard("mymaster").master().getId());
@@ -210,7 +210,7 @@ class MonitoredMasterTest {
         monitor();
         Await.until("all three vote", () -> {
             var shard = sentinels.shard("mymaster");
-            return shard.strictReplicas() == 1 && shard.voters().size() == 3 && shard.isUnrelated("");
+            return shard.strictReplicas() == 1 && shard.voterIds().size() == 3 && shard.isUnrelatedShardId("");
         });
 
         master.suspend();
@@ -330,7 +330,7 @@ class MonitoredMasterTest {
     }
 
     @Test
-    void refusedReplicaThatIsDownIsKnownTogetherWithItsMaster() throws Exception {
+    void refusedReplicaIsDiscoveredEvenIfItIsDown() throws Exception {
         master.awaitElection(replica);
         replica.kill();
 

@@ -50,7 +50,7 @@ class NodesWithoutVolumesTest {
     }
 
     @Test
-    void onlyNodeIsTheMasterAgain() throws Exception {
+    void soleNodeBecomesTheMasterAgain() throws Exception {
         stopAndDelete(master);
         all.awaitEach("SENTINEL MASTER mymaster", "o_down");
 
@@ -82,7 +82,7 @@ class NodesWithoutVolumesTest {
     }
 
     @Test
-    void nodeWithOtherDataAtAKnownAddressKeepsIt() throws Exception {
+    void nodeAtAKnownAddressKeepsItsUnrelatedData() throws Exception {
         int other = all.node(" --appendonly yes");
         assertEquals("+OK", ask(other, "SET key other"));
         all.stopNode(other);

@@ -14,15 +14,15 @@ import org.junit.jupiter.api.Test;
 
 class OwnAddressTest {
     @Test
-    void othersGetAnIpv6AddressIfThereIsNoOther() {
+    void ipv6AddressIsAnnouncedIfThereIsNoOther() {
         assertEquals("10.0.0.1", outward("fe80::1", "2001:db8::1", "10.0.0.1", "10.0.0.2"));
         assertEquals("2001:db8:0:0:0:0:0:1", outward("fe80::1", "2001:db8::1", "2001:db8::2"));
         assertEquals("127.0.0.1", outward("fe80::1"));
     }
 
     @Test
-    void addressIsThatTowardsTheFirstHostThatIsNoPlaceholder() throws Exception {
-        var own = OwnAddress.outward(NetworkInterface.networkInterfaces()
+    void ownAddressComesFromTheRouteToTheFirstRealHost() throws Exception {
+        var own = OwnAddress.chooseExternalAddress(NetworkInterface.networkInterfaces()
                 .filter(network -> assertDoesNotThrow(() -> network.isUp() && !network.isLoopback()))
                 .flatMap(NetworkInterface::inetAddresses)
                 .toList());
@@ -37,14 +37,14 @@ class OwnAddressTest {
     }
 
     @Test
-    void membersOnOtherMachinesCountMoreThanMasters() {
+    void routeToRemoteMembersIsPreferredToRouteToMasters() {
         assertEquals("10.0.0.1", choose("172.17.0.1", List.of("10.0.0.2"), List.of("172.17.0.2")));
         assertEquals("10.0.0.1", choose("172.17.0.1", List.of("172.17.0.1"), List.of("10.0.0.2")));
         assertEquals("172.17.0.1", choose("10.0.0.1", List.of(), List.of("172.17.0.2")));
     }
 
     @Test
-    void addressStaysIfItLeadsToAnyMember() {
+    void currentAddressIsKeptIfItReachesAnyMember() {
         var members = List.of("10.0.0.2", "172.17.0.2");
 
         assertEquals("172.17.0.1", choose("172.17.0.1", members, List.of()));
@@ -53,7 +53,7 @@ class OwnAddressTest {
 
     /// This machine has the first address of each network.
     private static String choose(String present, List<String> members, List<String> nodes) {
-        return OwnAddress.choose(present, members, nodes, host -> {
+        return OwnAddress.chooseSourceHost(present, members, nodes, host -> {
                     var source = host.replaceFirst("\\d+$", "1");
                     return Optional.of(new OwnAddress.Route(source, !source.equals(host)));
                 })
@@ -61,11 +61,11 @@ class OwnAddressTest {
     }
 
     private static Optional<HostAndPort> towards(SentinelConfig config, List<String> nodes) {
-        return OwnAddress.towards(config, new HostAndPort("127.0.0.1", 7), List.of(), nodes);
+        return OwnAddress.findByRoutes(config, new HostAndPort("127.0.0.1", 7), List.of(), nodes);
     }
 
     private static String outward(String... addresses) {
-        return OwnAddress.outward(
+        return OwnAddress.chooseExternalAddress(
                 Stream.of(addresses).map(InetAddress::ofLiteral).toList());
     }
 }

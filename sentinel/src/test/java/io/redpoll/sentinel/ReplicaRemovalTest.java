@@ -49,7 +49,7 @@ class ReplicaRemovalTest {
                 .addReplicas(second.entry())
                 .addSlots(SlotRange.newBuilder().setLast(16_383));
         var create = Proposal.newBuilder().setCreate(CreateCluster.newBuilder().addShards(shard));
-        assertTrue(sentinels.any().control().propose(create.build()).getAccepted());
+        assertTrue(sentinels.any().controlService().propose(create.build()).getAccepted());
         Await.until("elections need two nodes", () -> shard().votesNeeded() == 2);
         Await.until(
                 "both replicas follow",
@@ -88,7 +88,7 @@ class ReplicaRemovalTest {
 
     private ProposalReply forget(FakeNode node) throws IOException {
         var proposal = Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(node.id()));
-        return sentinels.any().control().propose(proposal.build());
+        return sentinels.any().controlService().propose(proposal.build());
     }
 
     private Shard shard() {

@@ -49,7 +49,7 @@ class SentinelClientsTest {
     @BeforeEach
     void start() throws Exception {
         var log = new SentinelLog(System.out, Clock.system(ZoneId.systemDefault()));
-        log.captureLibraries();
+        log.redirectLibraryLogs();
         master = new FakeNode(1, MASTER);
         replica = new FakeNode(2, REPLICA);
         master.becomeStandaloneMaster(

@@ -122,7 +122,7 @@ class SentinelGroupTest {
         Await.until(
                 "the new one has replaced the old one",
                 () -> sentinels.all().stream()
-                        .allMatch(sentinel -> sentinel.group().members().equals(all)));
+                        .allMatch(sentinel -> sentinel.group().memberAddresses().equals(all)));
         Await.until(
                 "nodes hear of it",
                 () -> sentinels.map().getSentinelsList().stream()
@@ -134,7 +134,7 @@ class SentinelGroupTest {
         Await.until(
                 "two of three go on",
                 () -> sentinels.all().stream()
-                        .anyMatch(sentinel -> sentinel.group().leads()));
+                        .anyMatch(sentinel -> sentinel.group().isLeader()));
         sentinels.configure("shard-1");
     }
 
@@ -152,7 +152,9 @@ class SentinelGroupTest {
                 .toList();
         sentinels.start(1, moved.get(1), moved);
         sentinels.start(0, moved.get(0), moved);
-        Await.until("two elect a leader", () -> sentinels.any().group().leader().isPresent());
+        Await.until(
+                "two elect a leader",
+                () -> sentinels.any().group().leaderAddress().isPresent());
         sentinels.start(2, moved.get(2), moved);
         awaitAddresses(moved);
         nodes.get(2).copy(nodes.get(0));
@@ -174,7 +176,7 @@ class SentinelGroupTest {
         Await.until(
                 "two of three go on",
                 () -> sentinels.all().stream()
-                        .anyMatch(sentinel -> sentinel.group().leads()));
+                        .anyMatch(sentinel -> sentinel.group().isLeader()));
         sentinels.configure(ControlState.EVERY_SHARD);
     }
 

@@ -123,7 +123,7 @@ class SentinelLimitsTest {
     }
 
     @Test
-    void waitingCommandsAreCharged() throws IOException {
+    void waitingCommandsCountAgainstTheHeapBudget() throws IOException {
         var others = BackgroundWork.begin(HeapBudget.COMMANDS.bytesMax() / 8);
         try {
             assertRefused("too many administrative commands", "SENTINEL REMOVE m");

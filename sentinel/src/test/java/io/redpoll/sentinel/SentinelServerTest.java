@@ -141,7 +141,7 @@ class SentinelServerTest {
     }
 
     @Test
-    void directivesOfNodesApply() throws Exception {
+    void nodeDirectivesAlsoApplyToASentinel() throws Exception {
         Files.writeString(directory.resolve("users.acl"), "user default on >secret +@all\n");
         start("""
                 aclfile users.acl

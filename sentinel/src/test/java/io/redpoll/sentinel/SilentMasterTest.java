@@ -122,7 +122,7 @@ class SilentMasterTest {
 
     /// Its thread would keep the whole sentinel in the heap.
     @Test
-    void electionThatWaitsForALeaseEndsWithItsSentinel(@TempDir Path directory) throws IOException {
+    void electionWaitingForALeaseEndsWhenItsSentinelStops(@TempDir Path directory) throws IOException {
         appointDuringLongLease();
         var dump = directory.resolve("threads");
         assertTrue(hasElectionThread(dump));
@@ -237,7 +237,7 @@ class SilentMasterTest {
     @Test
     @Needs(TIME)
     void sentinelInOneOfTwoNodesReplacesOnlyACrashedMaster() throws Exception {
-        var control = sentinels.any().control();
+        var control = sentinels.any().controlService();
         for (var change : List.of(
                 Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(otherReplica.id())),
                 Proposal.newBuilder()

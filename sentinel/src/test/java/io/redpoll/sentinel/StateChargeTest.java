@@ -13,13 +13,13 @@ import org.junit.jupiter.api.Test;
 
 class StateChargeTest {
     @Test
-    void largeStateTakesHalfOfTheShareForCommands() {
+    void largeStateUsesHalfOfTheCommandHeapBudget() {
         var large = ControlSnapshot.newBuilder();
         large.getMapBuilder()
                 .addAllNodes(Collections.nCopies(StateLimits.PROCESS.nodesMax(), NodeEntry.getDefaultInstance()));
         long half = HeapBudget.COMMANDS.bytesMax() / 2;
         try (var charge = new StateCharge()) {
-            charge.applied(ControlState.empty(), new ControlState(large.build()), ControlEntry.getDefaultInstance());
+            charge.onApplied(ControlState.empty(), new ControlState(large.build()), ControlEntry.getDefaultInstance());
             assertTrue(HeapBudget.COMMANDS.usedBytes() >= half);
         }
         assertTrue(HeapBudget.COMMANDS.usedBytes() < half);

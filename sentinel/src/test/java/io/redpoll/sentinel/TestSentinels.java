@@ -45,7 +45,7 @@ final class TestSentinels implements AutoCloseable {
     private static final SentinelLog LOG = new SentinelLog(System.out, Clock.system(ZoneId.systemDefault()));
 
     static {
-        LOG.captureLibraries();
+        LOG.redirectLibraryLogs();
     }
 
     /// The addresses of the sentinels, unless a test starts them elsewhere.
@@ -78,7 +78,7 @@ final class TestSentinels implements AutoCloseable {
                 () -> all().stream()
                                 .allMatch(sentinel ->
                                         sentinel.group().state().sentinels().size() == 3)
-                        && all().stream().anyMatch(sentinel -> sentinel.group().leads()));
+                        && all().stream().anyMatch(sentinel -> sentinel.group().isLeader()));
     }
 
     void start(int index) throws IOException, InterruptedException {
@@ -99,7 +99,7 @@ final class TestSentinels implements AutoCloseable {
                 port.server(),
                 new EmbeddedSentinels.NodeLogin(PeerChannels.anonymous()),
                 new TlsContext(),
-                InitialGroup.named(InitialGroup.Origin.CONFIGURATION, () -> group, List.of()),
+                InitialGroup.withListedMembers(InitialGroup.Origin.CONFIGURATION, () -> group, List.of()),
                 TIMING,
                 told,
                 joined -> {});
@@ -162,7 +162,7 @@ final class TestSentinels implements AutoCloseable {
         return Await.resultOf(
                 "a leader",
                 () -> running.entrySet().stream()
-                        .filter(entry -> entry.getValue().group().leads())
+                        .filter(entry -> entry.getValue().group().isLeader())
                         .findFirst()
                         .orElseThrow()
                         .getKey());
@@ -181,8 +181,8 @@ final class TestSentinels implements AutoCloseable {
                     .addSlots(SlotRange.newBuilder().setFirst(i * 8192).setLast(i * 8192 + 8191)));
         }
         configure(ControlState.EVERY_SHARD);
-        var reply =
-                any().control().propose(Proposal.newBuilder().setCreate(create).build());
+        var reply = any().controlService()
+                .propose(Proposal.newBuilder().setCreate(create).build());
         assertTrue(reply.getAccepted(), reply.getReason());
         assertEquals(2, reply.getMap().getShardsCount());
         return nodes;

@@ -122,7 +122,7 @@ class BrokenRulesTest {
             @Override
             Shard electing(Shard stored) {
                 var entry = stored.entry().toBuilder().setStrictReplicas(stored.strictReplicas() + 1);
-                return new Shard(stored.plain(), entry.build(), stored.nodes(), stored.directives());
+                return new Shard(stored.isStandalone(), entry.build(), stored.nodes(), stored.directives());
             }
         });
     }
@@ -138,7 +138,7 @@ class BrokenRulesTest {
                         : AgreeReply.newBuilder()
                                 .setEpoch(shard.epoch())
                                 .setStrictReplicas(shard.strictReplicas())
-                                .addAllHolders(shard.voters())
+                                .addAllHolders(shard.voterIds())
                                 .build();
             }
         });

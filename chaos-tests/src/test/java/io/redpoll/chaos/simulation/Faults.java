@@ -215,7 +215,7 @@ final class Faults {
     private void loseData(Machine machine, Runnable loss) {
         var shard = cluster.shard();
         var others = shard.nodes().stream()
-                .filter(node -> shard.voters().contains(node.getId()))
+                .filter(node -> shard.voterIds().contains(node.getId()))
                 .map(cluster::machine)
                 .filter(other -> other != machine)
                 .toList();

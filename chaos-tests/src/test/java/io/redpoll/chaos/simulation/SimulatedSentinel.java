@@ -153,7 +153,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
             return;
         }
         var diagnosis = Diagnosis.of(shard, this::verdict);
-        if (diagnosis.afterWait() == diagnosis) {
+        if (diagnosis.afterWaitTimeout() == diagnosis) {
             awaitingSinceNs = null;
         } else if (awaitingSinceNs == null) {
             awaitingSinceNs = world.nowNs();
@@ -174,8 +174,8 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     private void settle(Shard shard) {
         for (var replica : shard.replicas()) {
             var last = verdict(replica).observation();
-            if (last != null && !ReplicaReconfiguration.follows(last.status(), shard)) {
-                call(replica, process -> process.follow(ReplicaReconfiguration.request(shard)), reply -> {});
+            if (last != null && !ReplicaReconfiguration.followsMaster(last.status(), shard)) {
+                call(replica, process -> process.follow(ReplicaReconfiguration.followRequest(shard)), reply -> {});
             }
         }
     }
@@ -210,7 +210,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
 
     @Override
     public boolean isDown(NodeEntry node, Shard shard) {
-        return verdict(node).down();
+        return verdict(node).isDown();
     }
 
     @Override
@@ -294,7 +294,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
             return;
         }
         var last = verdict(shard.master()).observation();
-        if (last != null && VoterAgreements.isOpen(shard, last.status())) {
+        if (last != null && VoterAgreements.needsAgreement(shard, last.status())) {
             afterRandomDelay(() -> call(
                     shard.master(),
                     process -> process.agree(shard.agreeRequest()),
@@ -303,7 +303,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     }
 
     private void commit(Shard shard, AgreeReply reply) {
-        afterRandomDelay(() -> cluster.propose(shard.report(reply).build(), outcome -> {}));
+        afterRandomDelay(() -> cluster.propose(shard.agreementEntry(reply).build(), outcome -> {}));
     }
 
     private void afterRandomDelay(Runnable step) {
@@ -314,7 +314,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     /// as down.
     private void replaceLostNodes(Shard shard) {
         for (var node : shard.nodes()) {
-            boolean isDown = verdict(node).down();
+            boolean isDown = verdict(node).isDown();
             var running = cluster.machine(node).process();
             boolean isNew =
                     running != null && shard.node(running.entry().getId()).isEmpty();

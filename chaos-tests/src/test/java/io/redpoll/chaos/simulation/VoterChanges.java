@@ -24,7 +24,9 @@ record VoterChanges(long added, long removed, long electionsDuringChanges, long 
     }
 
     private static long countOnlyIn(Shard one, Shard other) {
-        return one.voters().stream().filter(id -> !other.voters().contains(id)).count();
+        return one.voterIds().stream()
+                .filter(id -> !other.voterIds().contains(id))
+                .count();
     }
 
     VoterChanges plus(VoterChanges other) {

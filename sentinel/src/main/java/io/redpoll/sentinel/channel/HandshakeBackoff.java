@@ -22,10 +22,10 @@ final class HandshakeBackoff {
     static final HandshakeBackoff PROCESS = new HandshakeBackoff(System::nanoTime);
 
     /// The rate of failures, for all servers together.
-    static final long INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    static final long FAILURE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// So many of them delay nothing.
-    static final int BURST_COUNT = 250;
+    static final int BURST_FAILURES_MAX = 250;
 
     /// The longest wait.
     static final long WAIT_NS_MAX = TimeUnit.MINUTES.toNanos(1);
@@ -36,37 +36,38 @@ final class HandshakeBackoff {
 
     /// When each server may get its next handshake, earliest first.
     @GuardedBy("this")
-    private final SequencedMap<SocketAddress, Long> turnsNs = new LinkedHashMap<>();
+    private final SequencedMap<SocketAddress, Long> retryAtNsByServer = new LinkedHashMap<>();
 
     @GuardedBy("this")
-    private long lastTurnNs;
+    private long latestRetryAtNs;
 
     HandshakeBackoff(LongSupplier clockNs) {
         this.clockNs = clockNs;
-        lastTurnNs = clockNs.getAsLong() - BURST_COUNT * INTERVAL_NS;
+        latestRetryAtNs = clockNs.getAsLong() - BURST_FAILURES_MAX * FAILURE_INTERVAL_NS;
     }
 
     /// Call this between connecting and the handshake, so that a refused connection is still noticed at once.
     ///
     /// @throws IOException if the server must wait
-    synchronized void requireTurn(SocketAddress server) throws IOException {
+    synchronized void throwIfBackingOff(SocketAddress server) throws IOException {
         long nowNs = clockNs.getAsLong();
-        while (!turnsNs.isEmpty() && turnsNs.firstEntry().getValue() - nowNs <= 0) {
-            turnsNs.pollFirstEntry();
+        while (!retryAtNsByServer.isEmpty() && retryAtNsByServer.firstEntry().getValue() - nowNs <= 0) {
+            retryAtNsByServer.pollFirstEntry();
         }
-        if (turnsNs.containsKey(server)) {
+        if (retryAtNsByServer.containsKey(server)) {
             throw new IOException("the next TLS handshake must wait, because many have failed");
         }
     }
 
     /// Notes that a handshake has failed.
-    synchronized void failed(SocketAddress server) {
+    synchronized void recordFailure(SocketAddress server) {
         long nowNs = clockNs.getAsLong();
-        long waitNs = Math.max(lastTurnNs - nowNs, -BURST_COUNT * INTERVAL_NS) + INTERVAL_NS;
-        lastTurnNs = nowNs + Math.min(waitNs, WAIT_NS_MAX);
-        turnsNs.putLast(server, lastTurnNs);
-        if (turnsNs.size() > SERVERS_MAX) {
-            turnsNs.pollFirstEntry();
+        long waitNs =
+                Math.max(latestRetryAtNs - nowNs, -BURST_FAILURES_MAX * FAILURE_INTERVAL_NS) + FAILURE_INTERVAL_NS;
+        latestRetryAtNs = nowNs + Math.min(waitNs, WAIT_NS_MAX);
+        retryAtNsByServer.putLast(server, latestRetryAtNs);
+        if (retryAtNsByServer.size() > SERVERS_MAX) {
+            retryAtNsByServer.pollFirstEntry();
         }
     }
 
@@ -85,10 +86,10 @@ final class HandshakeBackoff {
                     return;
                 }
                 try {
-                    requireTurn(server);
+                    throwIfBackingOff(server);
                     context.pipeline().get(SslHandler.class).handshakeFuture().addListener(handshake -> {
                         if (!handshake.isSuccess()) {
-                            failed(server);
+                            recordFailure(server);
                         }
                     });
                     promise.trySuccess();

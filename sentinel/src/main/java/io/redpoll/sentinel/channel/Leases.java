@@ -10,5 +10,5 @@ public interface Leases {
     Optional<LeaseTerms> terms(Shard shard, String nodeId);
 
     /// Whether a node gets the lease for which it has just asked. May block.
-    boolean grant(String shardName, String nodeId);
+    boolean tryGrant(String shardName, String nodeId);
 }

@@ -6,13 +6,13 @@ import io.redpoll.sentinel.state.Shard;
 /// How a sentinel logs in at other processes. Each method is called often, by any thread.
 public interface Logins {
     /// The login at the other sentinels.
-    PeerLogin atSentinels();
+    PeerLogin forSentinels();
 
     /// The login at the nodes of the cluster.
-    PeerLogin atCluster();
+    PeerLogin forClusterNodes();
 
     /// The login at the nodes of a shard, which may be a monitored master with its replicas.
-    PeerLogin at(Shard shard);
+    PeerLogin forShard(Shard shard);
 
     /// The name under which the nodes of a master know a command (`sentinel rename-command`).
     default String commandName(String master, String command) {

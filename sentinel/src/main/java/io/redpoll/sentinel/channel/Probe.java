@@ -9,7 +9,7 @@ public interface Probe extends AutoCloseable {
     ///
     /// @param <R> the type of the reply
     interface Listener<R> {
-        void answered(R reply);
+        void onReply(R reply);
 
         /// Called when the connection has failed or ended. The next request opens a new one.
         ///
@@ -19,15 +19,15 @@ public interface Probe extends AutoCloseable {
         /// Called before [#onDisconnect] if the peer is running, but refuses this sentinel.
         ///
         /// @param reason names the directive to change
-        default void misconfigured(String reason) {}
+        default void onMisconfiguration(String reason) {}
     }
 
     /// Sends the request. Call it only after the last request was answered, after the connection has failed, or after
-    /// [#reset()].
-    void ask();
+    /// [#resetConnection()].
+    void sendRequest();
 
     /// Closes the connection, so that the next request uses a new one.
-    void reset();
+    void resetConnection();
 
     @Override
     void close();

@@ -13,15 +13,15 @@ public interface Probes {
     /// A probe that asks for a node's identity and status over gRPC.
     ///
     /// @param shard returns the shard, which determines the login; called for each new stream
-    Probe status(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener);
+    Probe newStatusProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener);
 
     /// A probe that sends PING to a node's client port.
     ///
     /// @param directives returns the settings that contain the password; called for each new connection
-    Probe ping(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener);
+    Probe newPingProbe(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener);
 
     /// A probe that sends INFO replication to a node's client port. Replies are cut to [#infoBytesMax].
-    Probe info(NodeEntry node, Supplier<Shard> shard, Probe.Listener<String> listener);
+    Probe newInfoProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<String> listener);
 
     /// How much of a node's INFO is kept. A master has room for its known replicas, and for about 100 more.
     static int infoBytesMax(NodeEntry node, Shard shard) {
@@ -30,5 +30,5 @@ public interface Probes {
     }
 
     /// A probe that asks another sentinel which nodes it considers down.
-    Probe opinions(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener);
+    Probe newOpinionsProbe(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener);
 }

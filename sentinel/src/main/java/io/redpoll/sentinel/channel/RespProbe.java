@@ -29,14 +29,14 @@ final class RespProbe implements Probe {
     private final int port;
     private final TlsContext tls;
     private final Supplier<Directives> directives;
-    private final Supplier<byte[]> question;
-    private final IntSupplier keptBytesMax;
+    private final Supplier<byte[]> encodedCommand;
+    private final IntSupplier replyBytesMax;
     private final Listener<String> listener;
     private @Nullable Connection connection;
 
     /// @param bootstrap a bootstrap that has the event loop and a connection timeout set
     /// @param directives returns the settings that contain the password, if there is one
-    /// @param keptBytesMax returns the length to which a longer reply is cut
+    /// @param replyBytesMax returns the length to which a longer reply is cut
     RespProbe(
             Bootstrap bootstrap,
             String host,
@@ -44,20 +44,20 @@ final class RespProbe implements Probe {
             TlsContext tls,
             Supplier<Directives> directives,
             Listener<String> listener,
-            Supplier<byte[]> question,
-            IntSupplier keptBytesMax) {
+            Supplier<byte[]> encodedCommand,
+            IntSupplier replyBytesMax) {
         this.bootstrap = bootstrap;
         this.host = host;
         this.port = port;
         this.tls = tls;
         this.directives = directives;
         this.listener = listener;
-        this.question = question;
-        this.keptBytesMax = keptBytesMax;
+        this.encodedCommand = encodedCommand;
+        this.replyBytesMax = replyBytesMax;
     }
 
     @Override
-    public void ask() {
+    public void sendRequest() {
         var current = directives.get();
         if (connection != null && !connection.hasLoginOf(current)) {
             close(); // a master may be monitored shortly before its password is known
@@ -68,12 +68,12 @@ final class RespProbe implements Probe {
             connection = opened;
             opened.start();
         } else if (open.channel != null) {
-            open.send(question.get());
+            open.send(encodedCommand.get());
         }
     }
 
     @Override
-    public void reset() {
+    public void resetConnection() {
         close();
     }
 
@@ -91,7 +91,7 @@ final class RespProbe implements Probe {
         private final String user;
         private final String password;
         private final CompletableFuture<List<InetAddress>> lookup = HostLookups.KNOWN_HOSTS.lookUp(host);
-        private final ReplyDecoder decoder = new ReplyDecoder(keptBytesMax);
+        private final ReplyDecoder decoder = new ReplyDecoder(replyBytesMax);
         private @Nullable Channel channel;
         private boolean isAuthenticating;
 
@@ -143,10 +143,10 @@ final class RespProbe implements Probe {
                         }
                     })
                     .connect(address, port)
-                    .addListener((ChannelFuture connecting) -> connected(connecting));
+                    .addListener((ChannelFuture connecting) -> onConnectResult(connecting));
         }
 
-        private void connected(ChannelFuture connecting) {
+        private void onConnectResult(ChannelFuture connecting) {
             if (!connecting.isSuccess()) {
                 // Without a socket, Netty reports the failure on another thread.
                 bootstrap.config().group().execute(() -> onDisconnect(RpcChannels.isRefused(connecting.cause())));
@@ -161,7 +161,7 @@ final class RespProbe implements Probe {
                 isAuthenticating = true;
                 send(CommandEncoder.encode(CommandEncoder.authCommand(user, password)));
             }
-            send(question.get());
+            send(encodedCommand.get());
         }
 
         private void send(byte[] command) {
@@ -185,7 +185,7 @@ final class RespProbe implements Probe {
             if (isAuthenticating) {
                 isAuthenticating = false;
             } else if (connection == this) {
-                listener.answered(reply);
+                listener.onReply(reply);
             }
         }
 

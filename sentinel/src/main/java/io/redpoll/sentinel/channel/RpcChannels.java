@@ -77,8 +77,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// until its receive buffer is full.
     private static final int ACKNOWLEDGEMENT_MS_MAX = 1_000;
 
-    private static final int REPORT_MS_MAX = 1_000;
-    private static final int GRANT_MS_MAX = 5_000;
+    private static final int HAND_OVER_REPORT_MS_MAX = 1_000;
+    private static final int LEASE_GRANT_MS_MAX = 5_000;
 
     /// The limit for a node's replies that have no map. A client can make a sentinel monitor any server.
     private static final int REPLY_BYTES_MAX = 16 << 10;
@@ -93,7 +93,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private static final int SPARE_CHANNELS_MIN = 64;
 
     /// A connection reads 4 KiB before timers and other connections get a turn. Netty would read and decrypt 1 MiB.
-    private static final RecvByteBufAllocator SMALL_READS =
+    private static final RecvByteBufAllocator SMALL_READ_ALLOCATOR =
             new FixedRecvByteBufAllocator(4 << 10).maxMessagesPerRead(1);
 
     /// Replaces an address that gRPC refuses, so that its calls fail as for any unknown host (RFC 6761).
@@ -105,67 +105,68 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     private final EventLoop loop = sharedLoop();
     private final Supplier<SentinelEntry> self;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final Logins logins;
     private final TlsContext tls;
-    private final Bootstrap toClientSide = new Bootstrap()
+    private final Bootstrap respBootstrap = new Bootstrap()
             .group(loop)
             .channelFactory(FileDescriptors::newSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
-            .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READS)
+            .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READ_ALLOCATOR)
             .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BYTES)
             .option(ChannelOption.TCP_NODELAY, true);
 
     private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
 
-    private final Map<String, Open> byAddress = new ConcurrentHashMap<>();
-    private final Semaphore nonMemberConnections = new Semaphore(NON_MEMBER_CONNECTIONS_MAX, true);
+    private final Map<String, Open> channelsByAddress = new ConcurrentHashMap<>();
+    private final Semaphore nonMemberPermits = new Semaphore(NON_MEMBER_CONNECTIONS_MAX, true);
 
     /// Limit the requests of all nodes together. They are separate, because hand-overs must not hold up leases.
-    private final Semaphore allGrants = new Semaphore(StateLimits.PROCESS.nodesMax());
+    private final Semaphore totalGrantPermits = new Semaphore(StateLimits.PROCESS.nodesMax());
 
-    private final Semaphore allHandOvers = new Semaphore(StateLimits.PROCESS.nodesMax());
-    private volatile Supplier<ControlState> states = ControlState::empty;
+    private final Semaphore totalHandOverPermits = new Semaphore(StateLimits.PROCESS.nodesMax());
+    private volatile Supplier<ControlState> currentState = ControlState::empty;
     private volatile boolean isClosed;
     private volatile int channelsMax = Integer.MAX_VALUE;
     private volatile @Nullable Leases leases;
-    private volatile @Nullable Function<HandOverRequest, HandOverReply> handOver;
-    private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+    private volatile @Nullable Function<HandOverRequest, HandOverReply> handOverHandler;
+    private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
     /// @param self returns the entry with which this sentinel identifies itself to nodes
     /// @param tls the TLS context for all connections
     public RpcChannels(Supplier<SentinelEntry> self, Logins logins, TlsContext tls) {
         this.tls = tls;
-        this.peers = new PeerChannels(logins::atSentinels, tls::outgoingContext).withHostLookups(this::lookupsFor);
+        this.peerChannels =
+                new PeerChannels(logins::forSentinels, tls::outgoingContext).withHostLookups(this::lookupsFor);
         this.logins = logins;
         this.self = self;
         if (Epoll.isAvailable()) {
-            toClientSide.option(EpollChannelOption.TCP_USER_TIMEOUT, ACKNOWLEDGEMENT_MS_MAX);
+            respBootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, ACKNOWLEDGEMENT_MS_MAX);
         }
     }
 
     private HostLookups lookupsFor(String host) {
-        return states.get().hasHost(host) ? HostLookups.KNOWN_HOSTS : HostLookups.UNTRUSTED_HOSTS;
+        return currentState.get().hasHost(host) ? HostLookups.KNOWN_HOSTS : HostLookups.UNTRUSTED_HOSTS;
     }
 
     /// Sets the state whose nodes and sentinels always keep their channels, and whose names are not strangers.
     ///
     /// @param nodesMax from about this many channels on, other channels are closed
     public void keepChannelsOf(Supplier<ControlState> current, int nodesMax) {
-        states = current;
+        currentState = current;
         channelsMax = nodesMax + SPARE_CHANNELS_MIN;
     }
 
     /// Sets who decides on the write leases of masters.
-    public void leases(Leases grantor) {
+    public void setLeaseGrantor(Leases grantor) {
         leases = grantor;
     }
 
     /// Sets what happens if a master asks to be replaced before it stops.
     ///
-    /// @param run called on a thread of its own; may block
-    public void onHandOverRequest(Function<HandOverRequest, HandOverReply> run) {
-        handOver = run;
+    /// @param handler called on a thread of its own; may block
+    public void onHandOverRequest(Function<HandOverRequest, HandOverReply> handler) {
+        handOverHandler = handler;
     }
 
     /// Not in a static initializer, which the JVM would never try again if no file descriptor was free.
@@ -184,26 +185,26 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     /// The shard service of a node of this shard, with a time limit for each call.
-    public ShardGrpc.ShardBlockingStub node(Shard shard, NodeEntry node, int deadlineMs) {
-        return ShardGrpc.newBlockingStub(to(node, logins.at(shard)))
+    public ShardGrpc.ShardBlockingStub nodeStub(Shard shard, NodeEntry node, int deadlineMs) {
+        return ShardGrpc.newBlockingStub(channelTo(node, logins.forShard(shard)))
                 .withMaxInboundMessageSize(REPLY_BYTES_MAX)
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
-    /// Like [#node], for a node of the cluster that may be in no shard yet.
-    public ShardGrpc.ShardBlockingStub clusterNode(NodeEntry node, int deadlineMs) {
-        return ShardGrpc.newBlockingStub(to(node, logins.atCluster()))
+    /// Like [#nodeStub], for a node of the cluster that may be in no shard yet.
+    public ShardGrpc.ShardBlockingStub clusterNodeStub(NodeEntry node, int deadlineMs) {
+        return ShardGrpc.newBlockingStub(channelTo(node, logins.forClusterNodes()))
                 .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
     /// The service with the load of a node's slots, with a time limit for each call.
-    public SlotBalanceGrpc.SlotBalanceBlockingStub slotBalance(NodeEntry node, int deadlineMs) {
-        return SlotBalanceGrpc.newBlockingStub(to(node, logins.atCluster()))
+    public SlotBalanceGrpc.SlotBalanceBlockingStub slotBalanceStub(NodeEntry node, int deadlineMs) {
+        return SlotBalanceGrpc.newBlockingStub(channelTo(node, logins.forClusterNodes()))
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
-    public PeersGrpc.PeersBlockingStub peer(String host, int port, int deadlineMs) {
+    public PeersGrpc.PeersBlockingStub peerStub(String host, int port, int deadlineMs) {
         return PeersGrpc.newBlockingStub(sentinel(host, port))
                 .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
@@ -211,7 +212,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// Whether the state has a sentinel with this address.
     public boolean isMember(String host, int port) {
-        return states.get().sentinels().stream()
+        return currentState.get().sentinels().stream()
                 .anyMatch(other -> other.getHost().equals(host) && other.getPort() == port);
     }
 
@@ -222,13 +223,13 @@ public final class RpcChannels implements Probes, AutoCloseable {
     public GroupReply askForGroup(String host, int port, GroupRequest request, int deadlineMs) {
         try {
             if (isMember(host, port)) {
-                return askOnce(host, port, request, deadlineMs);
+                return askOnNewConnection(host, port, request, deadlineMs);
             }
-            nonMemberConnections.acquire();
+            nonMemberPermits.acquire();
             try {
-                return askOnce(host, port, request, deadlineMs);
+                return askOnNewConnection(host, port, request, deadlineMs);
             } finally {
-                nonMemberConnections.release();
+                nonMemberPermits.release();
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -236,14 +237,14 @@ public final class RpcChannels implements Probes, AutoCloseable {
         }
     }
 
-    private GroupReply askOnce(String host, int port, GroupRequest request, int deadlineMs)
+    private GroupReply askOnNewConnection(String host, int port, GroupRequest request, int deadlineMs)
             throws InterruptedException {
-        if (threads.isShutdown()) {
+        if (executor.isShutdown()) {
             throw Status.UNAVAILABLE
                     .withDescription("this sentinel is shutting down")
                     .asRuntimeException();
         }
-        var channel = open(host, port, peers);
+        var channel = openChannel(host, port, peerChannels);
         try {
             return PeersGrpc.newBlockingStub(channel)
                     .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
@@ -254,7 +255,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
         }
     }
 
-    public ControlGrpc.ControlBlockingStub control(String host, int port, int deadlineMs) {
+    public ControlGrpc.ControlBlockingStub controlStub(String host, int port, int deadlineMs) {
         return ControlGrpc.newBlockingStub(sentinel(host, port))
                 .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
@@ -262,37 +263,37 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// The channel to another sentinel. It is closed by this object.
     public ManagedChannel sentinel(String host, int port) {
-        return to(host, port, logins.atSentinels());
+        return channelTo(host, port, logins.forSentinels());
     }
 
     @Override
-    public Probe status(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener) {
-        var handOvers = new Semaphore(NODE_REQUESTS_MAX);
-        var grants = new Semaphore(NODE_REQUESTS_MAX);
+    public Probe newStatusProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener) {
+        var handOverPermits = new Semaphore(NODE_REQUESTS_MAX);
+        var grantPermits = new Semaphore(NODE_REQUESTS_MAX);
         return new RpcProbe<>(
-                () -> to(node, logins.at(shard.get())),
+                () -> channelTo(node, logins.forShard(shard.get())),
                 (channel, replies) -> ShardGrpc.newStub(channel)
                         .withMaxInboundMessageSize(REPLY_BYTES_MAX)
                         .withOnReadyThreshold(UNSENT_BYTES_MAX)
-                        .withExecutor(this::onLoop)
+                        .withExecutor(this::runOnLoop)
                         .watch(replies),
                 () -> statusRequest(shard.get(), node),
                 new Probe.Listener<StatusReply>() {
                     @Override
-                    public void answered(StatusReply reply) {
+                    public void onReply(StatusReply reply) {
                         if (reply.getAsksForHandOver()) {
-                            runOrDrop(handOvers, allHandOvers, () -> handOver(shard, node));
+                            runOrDrop(handOverPermits, totalHandOverPermits, () -> handOver(shard, node));
                         } else if (reply.hasAsksForLease()) {
                             long fromNs = reply.getAsksForLease().getFromNs(); // the task must not keep the reply
-                            runOrDrop(grants, allGrants, () -> grantLease(shard, node, fromNs));
+                            runOrDrop(grantPermits, totalGrantPermits, () -> grantLease(shard, node, fromNs));
                         } else {
-                            listener.answered(withAdvice(StatusTrimming.trimmed(reply), shard.get()));
+                            listener.onReply(withLoginAdvice(StatusTrimming.trimmed(reply), shard.get()));
                         }
                     }
 
                     @Override
-                    public void misconfigured(String reason) {
-                        listener.misconfigured(reason);
+                    public void onMisconfiguration(String reason) {
+                        listener.onMisconfiguration(reason);
                     }
 
                     @Override
@@ -310,7 +311,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
             nodePermits.release();
             return;
         }
-        threads.execute(() -> {
+        executor.execute(() -> {
             try {
                 request.run();
             } finally {
@@ -331,66 +332,66 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     private void grantLease(Supplier<Shard> shard, NodeEntry master, long fromNs) {
         var grantor = leases;
-        if (grantor != null && grantor.grant(shard.get().name(), master.getId())) {
+        if (grantor != null && grantor.tryGrant(shard.get().name(), master.getId())) {
             try {
                 var request = LeaseRequest.newBuilder().setFromNs(fromNs).build();
-                var ignored = node(shard.get(), master, GRANT_MS_MAX).grantLease(request);
+                var ignored = nodeStub(shard.get(), master, LEASE_GRANT_MS_MAX).grantLease(request);
             } catch (StatusRuntimeException unanswered) {
                 // The master asks again.
             }
         }
     }
 
-    private StatusReply withAdvice(StatusReply reply, Shard shard) {
+    private StatusReply withLoginAdvice(StatusReply reply, Shard shard) {
         var refusal = reply.getFailoverRefusal();
         return refusal.isEmpty()
                 ? reply
                 : reply.toBuilder()
                         .setFailoverRefusal(
                                 refusal.substring(0, Math.min(refusal.length(), StateLimits.TEXT_LENGTH_MAX))
-                                        + ". Check " + logins.at(shard).source())
+                                        + ". Check " + logins.forShard(shard).source())
                         .build();
     }
 
     /// Takes the shard only after the wait, because nobody is charged for an old state.
     private void handOver(Supplier<Shard> shard, NodeEntry master) {
-        var run = handOver;
+        var handler = handOverHandler;
         var request = HandOverRequest.newBuilder().setNodeId(master.getId()).setGoal(HandOverGoal.TO_GO);
         try {
-            var outcome = run == null
+            var outcome = handler == null
                     ? HandOverReply.newBuilder()
                             .setNotLeading(true)
                             .setReason("the sentinel is starting")
                             .build()
-                    : run.apply(request.build());
-            var ignored = node(shard.get(), master, REPORT_MS_MAX).reportHandOver(outcome);
+                    : handler.apply(request.build());
+            var ignored = nodeStub(shard.get(), master, HAND_OVER_REPORT_MS_MAX).reportHandOver(outcome);
         } catch (StatusRuntimeException stopped) {
             // The node waits only for a few seconds, and closes its connections as soon as it has the report.
         }
     }
 
     @Override
-    public Probe opinions(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener) {
+    public Probe newOpinionsProbe(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener) {
         return new RpcProbe<>(
                 () -> sentinel(sentinel.getHost(), sentinel.getPort()),
                 (channel, replies) -> PeersGrpc.newStub(channel)
                         .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
                         .withOnReadyThreshold(UNSENT_BYTES_MAX)
-                        .withExecutor(this::onLoop)
+                        .withExecutor(this::runOnLoop)
                         .opinions(replies),
                 OpinionsRequest::getDefaultInstance,
                 listener);
     }
 
     @Override
-    public Probe ping(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener) {
+    public Probe newPingProbe(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener) {
         var ping = CommandEncoder.encode("PING");
-        return probe(node, directives, listener, () -> ping, () -> StateLimits.TEXT_LENGTH_MAX);
+        return newRespProbe(node, directives, listener, () -> ping, () -> StateLimits.TEXT_LENGTH_MAX);
     }
 
     @Override
-    public Probe info(NodeEntry node, Supplier<Shard> shard, Probe.Listener<String> listener) {
-        return probe(
+    public Probe newInfoProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<String> listener) {
+        return newRespProbe(
                 node,
                 () -> shard.get().directives(),
                 listener,
@@ -403,17 +404,24 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return logins.commandName(master, command);
     }
 
-    private Probe probe(
+    private Probe newRespProbe(
             NodeEntry node,
             Supplier<Directives> directives,
             Probe.Listener<String> listener,
-            Supplier<byte[]> question,
-            IntSupplier keptBytesMax) {
+            Supplier<byte[]> encodedCommand,
+            IntSupplier replyBytesMax) {
         return new RespProbe(
-                toClientSide, node.getHost(), node.getPeerPort(), tls, directives, listener, question, keptBytesMax);
+                respBootstrap,
+                node.getHost(),
+                node.getPeerPort(),
+                tls,
+                directives,
+                listener,
+                encodedCommand,
+                replyBytesMax);
     }
 
-    private void onLoop(Runnable task) {
+    private void runOnLoop(Runnable task) {
         if (loop.inEventLoop()) {
             task.run();
         } else {
@@ -421,18 +429,18 @@ public final class RpcChannels implements Probes, AutoCloseable {
         }
     }
 
-    private ManagedChannel to(NodeEntry node, PeerLogin login) {
-        return to(node.getHost(), node.getPeerPort(), login);
+    private ManagedChannel channelTo(NodeEntry node, PeerLogin login) {
+        return channelTo(node.getHost(), node.getPeerPort(), login);
     }
 
     /// If the login has changed, the former channel completes its calls and closes. A channel that a probe has
     /// shut down is replaced.
-    private ManagedChannel to(String host, int port, PeerLogin login) {
+    private ManagedChannel channelTo(String host, int port, PeerLogin login) {
         var address = address(host, port);
-        if (!byAddress.containsKey(address)) {
-            closeUnusedIfMany();
+        if (!channelsByAddress.containsKey(address)) {
+            closeUnusedIfAtLimit();
         }
-        var channel = byAddress
+        var channel = channelsByAddress
                 .compute(address, (_, open) -> {
                     if (open != null
                             && (!open.channel().isShutdown() || isClosed)
@@ -443,32 +451,33 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     if (open != null) {
                         open.channel().shutdown();
                     }
-                    var persistent = peers.withLogin(login).withHandlerBeforeTls(HandshakeBackoff.PROCESS::newHandler);
-                    return new Open(login, open(host, port, persistent), System.nanoTime());
+                    var persistent =
+                            peerChannels.withLogin(login).withHandlerBeforeTls(HandshakeBackoff.PROCESS::newHandler);
+                    return new Open(login, openChannel(host, port, persistent), System.nanoTime());
                 })
                 .channel();
         if (isClosed) {
             return channel.shutdownNow();
         }
-        retryNow(channel);
+        reconnectIfFailed(channel);
         return channel;
     }
 
     private static String address(String host, int port) {
-        return checked(host) + ":" + port;
+        return lengthCheckedHost(host) + ":" + port;
     }
 
-    private static String checked(String host) {
+    private static String lengthCheckedHost(String host) {
         return host.length() > StateLimits.TEXT_LENGTH_MAX ? INVALID_HOST : host;
     }
 
     /// Closes the least recently used channels to addresses outside the state. They first complete their calls.
-    private void closeUnusedIfMany() {
-        if (byAddress.size() < channelsMax) {
+    private void closeUnusedIfAtLimit() {
+        if (channelsByAddress.size() < channelsMax) {
             return;
         }
-        var unused = new HashMap<>(byAddress);
-        var state = states.get();
+        var unused = new HashMap<>(channelsByAddress);
+        var state = currentState.get();
         for (var shard : state.shards()) {
             shard.nodes().forEach(node -> unused.remove(address(node.getHost(), node.getPeerPort())));
         }
@@ -476,26 +485,26 @@ public final class RpcChannels implements Probes, AutoCloseable {
         var oldestFirst = new ArrayList<>(unused.entrySet());
         oldestFirst.sort(Map.Entry.comparingByValue(Comparator.comparingLong(Open::usedAtNs)));
         for (var entry : oldestFirst.subList(0, Math.max(0, unused.size() - SPARE_CHANNELS_MIN) / 2)) {
-            if (byAddress.remove(entry.getKey(), entry.getValue())) {
+            if (channelsByAddress.remove(entry.getKey(), entry.getValue())) {
                 entry.getValue().channel().shutdown();
             }
         }
     }
 
-    private ManagedChannel open(String host, int port, PeerChannels channels) {
+    private ManagedChannel openChannel(String host, int port, PeerChannels channels) {
         try {
-            return build(checked(host), port, channels);
+            return buildChannel(lengthCheckedHost(host), port, channels);
         } catch (RuntimeException invalid) { // such as a port that is out of range
-            return build(INVALID_HOST, 1, channels);
+            return buildChannel(INVALID_HOST, 1, channels);
         }
     }
 
-    private ManagedChannel build(String host, int port, PeerChannels channels) {
+    private ManagedChannel buildChannel(String host, int port, PeerChannels channels) {
         var channel = channels.builderFor(host, port)
-                .executor(threads)
+                .executor(executor)
                 .eventLoopGroup(loop)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
-                .withOption(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READS)
+                .withOption(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READ_ALLOCATOR)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX);
         if (Epoll.isAvailable()) {
             channel.withOption(EpollChannelOption.TCP_USER_TIMEOUT, ACKNOWLEDGEMENT_MS_MAX);
@@ -505,7 +514,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
 
     /// Makes a channel reconnect at once. By default, a channel backs off after each refused connection, for up to two
     /// minutes, but the callers need to know whether the peer is reachable now.
-    private static void retryNow(ManagedChannel channel) {
+    private static void reconnectIfFailed(ManagedChannel channel) {
         if (channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
             channel.resetConnectBackoff();
         }
@@ -525,7 +534,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        byAddress.values().forEach(open -> open.channel().shutdownNow());
-        threads.shutdownNow();
+        channelsByAddress.values().forEach(open -> open.channel().shutdownNow());
+        executor.shutdownNow();
     }
 }

@@ -22,32 +22,32 @@ final class RpcProbe<Q, R> implements Probe {
     /// A node may also send a few messages of its own. More of them would keep the event loop busy.
     private static final int REPLIES_PER_REQUEST_MAX = 32;
 
-    private static final int BURST_MAX = 1_000;
+    private static final int REPLY_BURST_MAX = 1_000;
 
-    private final Supplier<ManagedChannel> channels;
-    private final BiFunction<ManagedChannel, StreamObserver<R>, StreamObserver<Q>> method;
-    private final Supplier<Q> question;
+    private final Supplier<ManagedChannel> currentChannel;
+    private final BiFunction<ManagedChannel, StreamObserver<R>, StreamObserver<Q>> streamOpener;
+    private final Supplier<Q> requestFactory;
     private final Listener<R> listener;
     private @Nullable Stream stream;
     private boolean hasWarned;
 
-    /// @param channels returns the channel for each request; a new one if the last one is shut down
-    /// @param method opens the stream, whose callbacks run on the event loop
-    /// @param question creates each request
+    /// @param currentChannel returns the channel for each request; a new one if the last one is shut down
+    /// @param streamOpener opens the stream, whose callbacks run on the event loop
+    /// @param requestFactory creates each request
     RpcProbe(
-            Supplier<ManagedChannel> channels,
-            BiFunction<ManagedChannel, StreamObserver<R>, StreamObserver<Q>> method,
-            Supplier<Q> question,
+            Supplier<ManagedChannel> currentChannel,
+            BiFunction<ManagedChannel, StreamObserver<R>, StreamObserver<Q>> streamOpener,
+            Supplier<Q> requestFactory,
             Listener<R> listener) {
-        this.channels = channels;
-        this.method = method;
-        this.question = question;
+        this.currentChannel = currentChannel;
+        this.streamOpener = streamOpener;
+        this.requestFactory = requestFactory;
         this.listener = listener;
     }
 
     @Override
-    public void ask() {
-        var channel = channels.get();
+    public void sendRequest() {
+        var channel = currentChannel.get();
         if (stream != null && !stream.channel.equals(channel)) {
             close(); // the login has changed
         }
@@ -58,20 +58,20 @@ final class RpcProbe<Q, R> implements Probe {
         if (open == null) {
             open = new Stream(channel);
             stream = open;
-            open.up = method.apply(open.channel, open);
+            open.requestObserver = streamOpener.apply(open.channel, open);
         }
-        if (open.up != null && stream == open) {
-            open.allowedReplies = Math.min(open.allowedReplies + REPLIES_PER_REQUEST_MAX, BURST_MAX);
-            open.up.onNext(question.get());
+        if (open.requestObserver != null && stream == open) {
+            open.allowedReplies = Math.min(open.allowedReplies + REPLIES_PER_REQUEST_MAX, REPLY_BURST_MAX);
+            open.requestObserver.onNext(requestFactory.get());
         }
     }
 
     /// Other calls of the channel are completed on the old connection. gRPC keeps it for at least 5 seconds, so
     /// resets must be less frequent than that.
     @Override
-    public void reset() {
+    public void resetConnection() {
         close();
-        channels.get().enterIdle();
+        currentChannel.get().enterIdle();
     }
 
     @Override
@@ -84,7 +84,7 @@ final class RpcProbe<Q, R> implements Probe {
     }
 
     /// Logs a warning once if the configuration is wrong, because only an operator can change that.
-    private void warn(ManagedChannel channel, Throwable failure) {
+    private void warnIfMisconfigured(ManagedChannel channel, Throwable failure) {
         if (PeerErrors.isMisconfigured(failure) && !hasWarned) {
             hasWarned = true;
             LOG.log(Level.WARNING, "Cannot connect to {0}: {1}", new Object[] {
@@ -96,7 +96,7 @@ final class RpcProbe<Q, R> implements Probe {
     /// One stream of the probe. Its events are ignored once the probe has closed it.
     private final class Stream implements ClientResponseObserver<Q, R> {
         private final ManagedChannel channel;
-        private @Nullable StreamObserver<Q> up;
+        private @Nullable StreamObserver<Q> requestObserver;
         private @Nullable ClientCallStreamObserver<Q> call;
         private long allowedReplies;
 
@@ -105,8 +105,8 @@ final class RpcProbe<Q, R> implements Probe {
         }
 
         @Override
-        public void beforeStart(ClientCallStreamObserver<Q> beginning) {
-            call = beginning;
+        public void beforeStart(ClientCallStreamObserver<Q> startingCall) {
+            call = startingCall;
         }
 
         @Override
@@ -120,16 +120,16 @@ final class RpcProbe<Q, R> implements Probe {
                 return;
             }
             hasWarned = false;
-            listener.answered(reply);
+            listener.onReply(reply);
         }
 
         @Override
         public void onError(Throwable failure) {
             if (stream == this) {
                 stream = null;
-                warn(channel, failure);
+                warnIfMisconfigured(channel, failure);
                 if (PeerErrors.isMisconfigured(failure)) {
-                    listener.misconfigured(PeerErrors.describe(failure));
+                    listener.onMisconfiguration(PeerErrors.describe(failure));
                 }
                 if (PeerErrors.isDenied(failure)) {
                     // The next channel logs in again. An idle one would keep this connection for 5 seconds.

@@ -18,9 +18,9 @@ import java.util.concurrent.atomic.AtomicLong;
 /// blocks.
 public final class ThrottledClient implements AutoCloseable {
     /// For all strings of a reply together. Longer ones, which any client can publish, are read as empty.
-    private static final int BYTES_MAX = 4 << 10;
+    private static final int REPLY_BYTES_MAX = 4 << 10;
 
-    private static final int ELEMENTS_MAX = 16;
+    private static final int REPLY_ELEMENTS_MAX = 16;
 
     /// Small, because a sentinel has two of these connections to each node.
     private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(1 << 10, 0);
@@ -47,13 +47,13 @@ public final class ThrottledClient implements AutoCloseable {
     private static OutgoingSocket.Streams handshake(OutgoingSocket connected, TlsContext tls, String host, int port)
             throws IOException {
         var server = connected.getRemoteSocketAddress();
-        HandshakeBackoff.PROCESS.requireTurn(server);
+        HandshakeBackoff.PROCESS.throwIfBackingOff(server);
         try {
             var streams = tls.encryptIfConfigured(connected, host, port);
             return new OutgoingSocket.Streams(new Throttled(streams), streams.out(), connected);
         } catch (IOException failed) {
             if (tls.outgoingContext() != null) {
-                HandshakeBackoff.PROCESS.failed(server);
+                HandshakeBackoff.PROCESS.recordFailure(server);
             }
             throw failed;
         }
@@ -63,7 +63,7 @@ public final class ThrottledClient implements AutoCloseable {
     public ThrottledClient authenticate(String user, String password) throws IOException {
         try {
             if (!password.isEmpty()) {
-                ask(CommandEncoder.authCommand(user, password));
+                sendAndReadReply(CommandEncoder.authCommand(user, password));
             }
             return this;
         } catch (IOException e) {
@@ -74,15 +74,15 @@ public final class ThrottledClient implements AutoCloseable {
 
     /// The reply as text: a simple string, number or error with its type character; the content of a bulk string; or
     /// the first element of an array.
-    public String ask(String... words) throws IOException {
+    public String sendAndReadReply(String... words) throws IOException {
         client.send(words);
-        var reply = next();
+        var reply = readReply();
         return reply.isEmpty() ? "" : reply.getFirst();
     }
 
     /// Waits for the next reply or message: the elements of an array, or a single text for any other reply.
-    public List<String> next() throws IOException {
-        return client.replyReader().readTexts(ELEMENTS_MAX, BYTES_MAX);
+    public List<String> readReply() throws IOException {
+        return client.replyReader().readTexts(REPLY_ELEMENTS_MAX, REPLY_BYTES_MAX);
     }
 
     @Override
@@ -96,12 +96,12 @@ public final class ThrottledClient implements AutoCloseable {
         private static final long NS_PER_BYTE = 600;
 
         /// What a read costs besides its bytes, which matters with tiny TLS records.
-        private static final int READ_BYTES = 32;
+        private static final int READ_OVERHEAD_BYTES = 32;
 
         private static final long BURST_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
         /// The time at which the rate allows all bytes that were read so far.
-        private static final AtomicLong DUE_NS = new AtomicLong(System.nanoTime() - BURST_NS);
+        private static final AtomicLong NEXT_READ_AT_NS = new AtomicLong(System.nanoTime() - BURST_NS);
 
         private final OutgoingSocket.Streams streams;
 
@@ -121,9 +121,9 @@ public final class ThrottledClient implements AutoCloseable {
             // A TLS record can be almost all padding, which must be decrypted, too.
             long encrypted = streams.socket().encryptedBytes();
             long bytes = encrypted > 0 ? encrypted - encryptedBefore : count;
-            long costNs = NS_PER_BYTE * (READ_BYTES + bytes);
+            long costNs = NS_PER_BYTE * (READ_OVERHEAD_BYTES + bytes);
             long nowNs = System.nanoTime();
-            long dueNs = DUE_NS.updateAndGet(before -> nowNs + Math.max(before - nowNs, -BURST_NS) + costNs);
+            long dueNs = NEXT_READ_AT_NS.updateAndGet(before -> nowNs + Math.max(before - nowNs, -BURST_NS) + costNs);
             try {
                 Thread.sleep(Duration.ofNanos(Math.max(0, dueNs - nowNs))); // always notices an interrupt
             } catch (InterruptedException closing) {

@@ -23,21 +23,21 @@ import org.jspecify.annotations.Nullable;
 /// therefore records the port and the configuration file of its sentinel, which finds it again if one of the two
 /// changes.
 public final class DataDirectory implements AutoCloseable {
-    private static final String PREFIX = "redpoll-sentinel-";
-    private static final String OWNER = "sentinel.owner";
-    private static final int STICKY = 0x200;
+    private static final String NAME_PREFIX = "redpoll-sentinel-";
+    private static final String OWNER_FILE_NAME = "sentinel.owner";
+    private static final int STICKY_BIT = 0x200;
 
     private final Path path;
-    private final FileChannel lock;
+    private final FileChannel lockFile;
 
-    private DataDirectory(Path path, FileChannel lock) {
+    private DataDirectory(Path path, FileChannel lockFile) {
         this.path = path;
-        this.lock = lock;
+        this.lockFile = lockFile;
     }
 
     /// Finds and locks the directory that this sentinel had before, or creates one.
-    public static DataDirectory claim(SentinelConfig config) throws IOException {
-        var parent = parent(config);
+    public static DataDirectory openAndLock(SentinelConfig config) throws IOException {
+        var parent = writableParent(config);
         var owner = List.of(
                 Integer.toString(config.mainPort()),
                 Objects.toString(config.file().path(), ""));
@@ -48,8 +48,8 @@ public final class DataDirectory implements AutoCloseable {
             }
         }
         for (int number = 1; ; number++) {
-            var path = parent.resolve(PREFIX + config.mainPort() + (number == 1 ? "" : "-" + number));
-            var claimed = create(path) ? tryLock(path, owner) : null;
+            var path = parent.resolve(NAME_PREFIX + config.mainPort() + (number == 1 ? "" : "-" + number));
+            var claimed = tryCreate(path) ? tryLock(path, owner) : null;
             if (claimed != null) {
                 return claimed;
             }
@@ -57,7 +57,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// `dir`, or the directory of sentinel.conf if `dir` is read-only. Redis Sentinel writes only there.
-    private static Path parent(SentinelConfig config) throws IOException {
+    private static Path writableParent(SentinelConfig config) throws IOException {
         var directory = config.directives().directory();
         if (!Files.isDirectory(directory)) {
             Files.createDirectories(directory);
@@ -77,7 +77,7 @@ public final class DataDirectory implements AutoCloseable {
     private static List<Path> formerDirectories(Path parent, List<String> owner) throws IOException {
         record Match(Path path, int score) {}
         var matches = new ArrayList<Match>();
-        try (var directories = Files.newDirectoryStream(parent, PREFIX + "*")) {
+        try (var directories = Files.newDirectoryStream(parent, NAME_PREFIX + "*")) {
             for (var directory : directories) {
                 var former = isTrusted(directory, parent) ? ownerOf(directory) : List.<String>of();
                 if (former.size() == owner.size()) {
@@ -96,25 +96,25 @@ public final class DataDirectory implements AutoCloseable {
 
     /// The port and the configuration file; empty if the directory has no readable record of them.
     private static List<String> ownerOf(Path directory) throws IOException {
-        var file = directory.resolve(OWNER);
+        var file = directory.resolve(OWNER_FILE_NAME);
         return Files.isReadable(file) ? Files.readAllLines(file) : List.of();
     }
 
     /// In a directory for all users, such as `/tmp`, another user could have prepared the subdirectory.
     private static boolean isTrusted(Path directory, Path parent) throws IOException {
-        if (!(Files.getAttribute(parent, "unix:mode") instanceof Integer mode) || (mode & STICKY) == 0) {
+        if (!(Files.getAttribute(parent, "unix:mode") instanceof Integer mode) || (mode & STICKY_BIT) == 0) {
             return true;
         }
-        var own = Files.createTempFile(parent, "redpoll", null);
+        var ownTempFile = Files.createTempFile(parent, "redpoll", null);
         try {
-            return Files.getOwner(own).equals(Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS));
+            return Files.getOwner(ownTempFile).equals(Files.getOwner(directory, LinkOption.NOFOLLOW_LINKS));
         } finally {
-            Files.delete(own);
+            Files.delete(ownTempFile);
         }
     }
 
     /// Returns false if the name is taken.
-    private static boolean create(Path directory) throws IOException {
+    private static boolean tryCreate(Path directory) throws IOException {
         try {
             Files.createDirectory(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -140,7 +140,7 @@ public final class DataDirectory implements AutoCloseable {
         }
         if (!ownerOf(directory).equals(owner)) { // a start must succeed on a full disk
             var lines = String.join("\n", owner) + "\n";
-            DurableFile.write(directory.resolve(OWNER), lines.getBytes(StandardCharsets.UTF_8));
+            DurableFile.write(directory.resolve(OWNER_FILE_NAME), lines.getBytes(StandardCharsets.UTF_8));
             DurableFile.forceDirectoryOf(directory);
         }
         return new DataDirectory(directory, channel);
@@ -152,6 +152,6 @@ public final class DataDirectory implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        lock.close();
+        lockFile.close();
     }
 }

@@ -12,43 +12,43 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Rewrites sentinel.conf in the background whenever the group's state changes.
 public final class FileUpdates implements AutoCloseable {
     private final SentinelRewrite file;
-    private final String self;
+    private final String selfId;
     private final Events events;
     private final ExecutorService writer = Executors.newSingleThreadExecutor(
             Thread.ofVirtual().name("sentinel.conf").factory());
-    private final AtomicBoolean isDue = new AtomicBoolean();
+    private final AtomicBoolean isWriteScheduled = new AtomicBoolean();
 
     /// Whether the last attempt failed. Used only by the writer.
-    private boolean hasFailed;
+    private boolean hasLastWriteFailed;
 
-    /// @param self the id of this sentinel
-    public FileUpdates(SentinelRewrite file, String self, Events events) {
+    /// @param selfId the id of this sentinel
+    public FileUpdates(SentinelRewrite file, String selfId, Events events) {
         this.file = file;
-        this.self = self;
+        this.selfId = selfId;
         this.events = events;
     }
 
     /// Begins to follow a group. Call it after the group has got the content of the file, which would otherwise be
     /// overwritten.
-    public void follow(ControlGroup group) {
+    public void listenTo(ControlGroup group) {
         if (file.path() == null) {
             return;
         }
-        group.listen((before, after, entry) -> {
+        group.addListener((before, after, entry) -> {
             if (entry.hasUnmonitor()) {
-                file.remove(entry.getUnmonitor().getName());
+                file.removeMaster(entry.getUnmonitor().getName());
             }
-            update(group);
+            scheduleRewrite(group);
         });
-        update(group);
+        scheduleRewrite(group);
     }
 
-    private void update(ControlGroup group) {
+    private void scheduleRewrite(ControlGroup group) {
         synchronized (this) {
-            file.describe(group.state(), self);
+            file.updateMasters(group.state(), selfId);
         }
         try {
-            if (!isDue.getAndSet(true)) {
+            if (!isWriteScheduled.getAndSet(true)) {
                 writer.execute(this::write);
             }
         } catch (RejectedExecutionException closed) {
@@ -57,16 +57,16 @@ public final class FileUpdates implements AutoCloseable {
     }
 
     private void write() {
-        isDue.set(false);
+        isWriteScheduled.set(false);
         try {
             file.write();
-            hasFailed = false;
+            hasLastWriteFailed = false;
         } catch (IOException e) {
-            if (!hasFailed) {
-                events.notice("Cannot rewrite " + file.path() + ", so it may name a former master. Failovers are not"
+            if (!hasLastWriteFailed) {
+                events.logNotice("Cannot rewrite " + file.path() + ", so it may name a former master. Failovers are not"
                         + " affected: " + ErrorText.of(e));
             }
-            hasFailed = true;
+            hasLastWriteFailed = true;
         }
     }
 

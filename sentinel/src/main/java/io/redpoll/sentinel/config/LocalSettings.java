@@ -31,16 +31,16 @@ public final class LocalSettings {
     /// The limit for scripts and renamed commands together. They stay when their master is removed.
     private static final long LINES_BYTES_MAX = HeapBudget.SCRIPTS.bytesMax() / 4;
 
-    private static final Settings ALL = new Settings();
-    private static final Setting<Boolean> RESOLVE_HOSTNAMES = ALL.yesNo("resolve-hostnames", false);
-    private static final Setting<Boolean> ANNOUNCE_HOSTNAMES = ALL.yesNo("announce-hostnames", false);
-    static final Setting<String> ANNOUNCE_IP = ALL.text("announce-ip", "");
-    static final Setting<Integer> ANNOUNCE_PORT = ALL.number("announce-port", 0, 0, 65_535);
-    static final Setting<String> SENTINEL_USER = ALL.text("sentinel-user", "");
-    static final Setting<String> SENTINEL_PASS = ALL.text("sentinel-pass", "");
+    private static final Settings SETTINGS = new Settings();
+    private static final Setting<Boolean> RESOLVE_HOSTNAMES = SETTINGS.yesNo("resolve-hostnames", false);
+    private static final Setting<Boolean> ANNOUNCE_HOSTNAMES = SETTINGS.yesNo("announce-hostnames", false);
+    static final Setting<String> ANNOUNCE_IP = SETTINGS.text("announce-ip", "");
+    static final Setting<Integer> ANNOUNCE_PORT = SETTINGS.number("announce-port", 0, 0, 65_535);
+    static final Setting<String> SENTINEL_USER = SETTINGS.text("sentinel-user", "");
+    static final Setting<String> SENTINEL_PASS = SETTINGS.text("sentinel-pass", "");
 
     /// Only the file can set it.
-    private static final Setting<Boolean> DENY_SCRIPTS_RECONFIG = ALL.yesNo("deny-scripts-reconfig", true);
+    private static final Setting<Boolean> DENY_SCRIPTS_RECONFIG = SETTINGS.yesNo("deny-scripts-reconfig", true);
 
     private final Config values;
     private final SentinelDirectives directives;
@@ -48,7 +48,7 @@ public final class LocalSettings {
     private final Map<ScriptKey, String> scripts = new ConcurrentHashMap<>();
 
     /// For each master, the new name of each renamed command, whose name is in upper case.
-    private final Map<String, SortedMap<String, String>> renamed = new ConcurrentHashMap<>();
+    private final Map<String, SortedMap<String, String>> renamedCommands = new ConcurrentHashMap<>();
 
     private record ScriptKey(String master, Script kind) {}
 
@@ -60,14 +60,14 @@ public final class LocalSettings {
                 .map(line -> new ConfigLines.Line(line.location(), line.text(), line.arguments()))
                 .filter(line -> isDirective(line.name()))
                 .toList();
-        this.values = Config.of(new ConfigLines(null, own), ALL);
+        this.values = Config.of(new ConfigLines(null, own), SETTINGS);
         this.directives = directives;
         this.file = file;
     }
 
     /// @param name the word after `sentinel`, in lower case
     static boolean isDirective(String name) {
-        return ALL.declaredSettings().stream()
+        return SETTINGS.declaredSettings().stream()
                 .anyMatch(setting -> setting.name().equals(name));
     }
 
@@ -84,7 +84,8 @@ public final class LocalSettings {
     /// The parameters of SENTINEL CONFIG with their values.
     public Map<String, String> parameters() {
         var parameters = new LinkedHashMap<String, String>();
-        ALL.declaredSettings().forEach(setting -> parameters.put(setting.name(), values.valueAsText(setting.name())));
+        SETTINGS.declaredSettings()
+                .forEach(setting -> parameters.put(setting.name(), values.valueAsText(setting.name())));
         parameters.remove(DENY_SCRIPTS_RECONFIG.name());
         parameters.put(LOGLEVEL, directives.config().valueAsText(LOGLEVEL));
         return parameters;
@@ -103,7 +104,7 @@ public final class LocalSettings {
             }
         }
         changes.forEach((name, value) ->
-                file.set(name.equals(LOGLEVEL) ? List.of(name) : List.of("sentinel", name), List.of(value)));
+                file.setLine(name.equals(LOGLEVEL) ? List.of(name) : List.of("sentinel", name), List.of(value)));
     }
 
     private boolean trySet(String name, String value) {
@@ -122,19 +123,21 @@ public final class LocalSettings {
     ///
     /// @param command in upper case
     public String commandName(String master, String command) {
-        return renamed.getOrDefault(master, Collections.emptySortedMap()).getOrDefault(command, command);
+        return renamedCommands
+                .getOrDefault(master, Collections.emptySortedMap())
+                .getOrDefault(command, command);
     }
 
     /// Takes a renamed command from the configuration.
-    void addRenamed(String master, String command, String newName) {
-        var names = renamed.computeIfAbsent(master, _ -> new ConcurrentSkipListMap<>());
+    void addRenamedCommand(String master, String command, String newName) {
+        var names = renamedCommands.computeIfAbsent(master, _ -> new ConcurrentSkipListMap<>());
         if (command.equalsIgnoreCase(newName)) {
             names.remove(Ascii.toUpperCase(command));
         } else {
             names.put(Ascii.toUpperCase(command), newName);
         }
         if (names.isEmpty()) {
-            renamed.remove(master);
+            renamedCommands.remove(master);
         }
     }
 
@@ -145,7 +148,7 @@ public final class LocalSettings {
     /// @throws ConfigException if there is no room; nothing is changed then
     public synchronized void setForMaster(String master, Map<Script, String> paths, Map<String, String> newNames)
             throws ConfigException {
-        long addedBytes = renamedBytes(master, newNames);
+        long addedBytes = renamedCommandBytes(master, newNames);
         for (var path : paths.values()) {
             addedBytes += path.isEmpty() ? 0 : lineBytes(master, path);
         }
@@ -154,10 +157,10 @@ public final class LocalSettings {
         }
         paths.forEach((kind, path) -> setScript(master, kind, path));
         if (!newNames.isEmpty()) {
-            newNames.forEach((command, newName) -> addRenamed(master, command, newName));
+            newNames.forEach((command, newName) -> addRenamedCommand(master, command, newName));
             file.setLines(
                     List.of("sentinel", "rename-command", master),
-                    renamed.getOrDefault(master, Collections.emptySortedMap()).entrySet().stream()
+                    renamedCommands.getOrDefault(master, Collections.emptySortedMap()).entrySet().stream()
                             .map(entry -> List.of(entry.getKey(), entry.getValue()))
                             .toList());
         }
@@ -165,8 +168,8 @@ public final class LocalSettings {
 
     private long usedBytes() {
         long bytes = 0;
-        for (var names : renamed.entrySet()) {
-            bytes += renamedBytes(names.getKey(), names.getValue());
+        for (var names : renamedCommands.entrySet()) {
+            bytes += renamedCommandBytes(names.getKey(), names.getValue());
         }
         for (var script : scripts.entrySet()) {
             bytes += lineBytes(script.getKey().master(), script.getValue());
@@ -174,7 +177,7 @@ public final class LocalSettings {
         return bytes;
     }
 
-    private static long renamedBytes(String master, Map<String, String> newNames) {
+    private static long renamedCommandBytes(String master, Map<String, String> newNames) {
         return newNames.entrySet().stream()
                 .filter(name -> !name.getKey().equalsIgnoreCase(name.getValue()))
                 .mapToLong(name -> lineBytes(master, name.getKey() + name.getValue()))
@@ -187,7 +190,7 @@ public final class LocalSettings {
     }
 
     /// The path of a master's script, as it was configured. The scripts of `*` apply to masters that have none.
-    public Optional<String> script(String master, Script kind) {
+    public Optional<String> scriptPath(String master, Script kind) {
         return Optional.ofNullable(scripts.get(new ScriptKey(master, kind)))
                 .or(() -> Optional.ofNullable(scripts.get(new ScriptKey(ControlState.EVERY_SHARD, kind))));
     }
@@ -217,9 +220,9 @@ public final class LocalSettings {
                 return;
             }
         } catch (InvalidPathException e) {
-            throw new ConfigException(kind.notExecutable());
+            throw new ConfigException(kind.notExecutableMessage());
         }
-        throw new ConfigException(kind.notExecutable());
+        throw new ConfigException(kind.notExecutableMessage());
     }
 
     private void setScript(String master, Script kind, String path) {
@@ -228,6 +231,6 @@ public final class LocalSettings {
         } else {
             scripts.put(new ScriptKey(master, kind), path);
         }
-        file.set(List.of("sentinel", kind.directive(), master), path.isEmpty() ? List.of() : List.of(path));
+        file.setLine(List.of("sentinel", kind.directive(), master), path.isEmpty() ? List.of() : List.of(path));
     }
 }

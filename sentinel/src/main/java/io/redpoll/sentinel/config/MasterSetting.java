@@ -11,25 +11,25 @@ public enum MasterSetting {
     QUORUM("quorum") {
         @Override
         void set(Settings.Builder settings, String value) {
-            settings.setQuorum(positive(value));
+            settings.setQuorum(parsePositive(value));
         }
     },
     DOWN_AFTER("down-after-milliseconds") {
         @Override
         void set(Settings.Builder settings, String value) {
-            settings.setDownAfterMs(positive(value));
+            settings.setDownAfterMs(parsePositive(value));
         }
     },
     FAILOVER_TIMEOUT("failover-timeout") {
         @Override
         void set(Settings.Builder settings, String value) {
-            settings.setFailoverTimeoutMs(positive(value));
+            settings.setFailoverTimeoutMs(parsePositive(value));
         }
     },
     PARALLEL_SYNCS("parallel-syncs") {
         @Override
         void set(Settings.Builder settings, String value) {
-            settings.setParallelSyncs(positive(value));
+            settings.setParallelSyncs(parsePositive(value));
         }
     },
     AUTH_USER("auth-user") {
@@ -60,7 +60,7 @@ public enum MasterSetting {
     };
 
     /// Directives of Redis and Valkey that are accepted without an effect.
-    private static final Set<String> WITHOUT_EFFECT =
+    private static final Set<String> IGNORED_DIRECTIVES =
             Set.of("master-reboot-down-after-period", "primary-reboot-down-after-period");
 
     private final String directive;
@@ -75,10 +75,10 @@ public enum MasterSetting {
     /// The value as it is written in a file; empty if it is not set.
     String get(Settings settings) {
         return switch (this) {
-            case QUORUM -> text(settings.getQuorum());
-            case DOWN_AFTER -> text(settings.getDownAfterMs());
-            case FAILOVER_TIMEOUT -> text(settings.getFailoverTimeoutMs());
-            case PARALLEL_SYNCS -> text(settings.getParallelSyncs());
+            case QUORUM -> textOrEmpty(settings.getQuorum());
+            case DOWN_AFTER -> textOrEmpty(settings.getDownAfterMs());
+            case FAILOVER_TIMEOUT -> textOrEmpty(settings.getFailoverTimeoutMs());
+            case PARALLEL_SYNCS -> textOrEmpty(settings.getParallelSyncs());
             case AUTH_USER -> settings.getAuthUser();
             case AUTH_PASS -> settings.getAuthPass();
             case CRASH_DETECTION ->
@@ -90,7 +90,7 @@ public enum MasterSetting {
         };
     }
 
-    private static String text(int number) {
+    private static String textOrEmpty(int number) {
         return number <= 0 ? "" : Integer.toString(number);
     }
 
@@ -108,8 +108,8 @@ public enum MasterSetting {
         return Optional.empty();
     }
 
-    public static boolean isWithoutEffect(String directive) {
-        return WITHOUT_EFFECT.contains(Ascii.toLowerCase(directive));
+    public static boolean isIgnored(String directive) {
+        return IGNORED_DIRECTIVES.contains(Ascii.toLowerCase(directive));
     }
 
     /// Sets the directive if the value is valid.
@@ -119,12 +119,12 @@ public enum MasterSetting {
         try {
             set(settings, value);
             return true;
-        } catch (IllegalArgumentException notOne) {
+        } catch (IllegalArgumentException invalid) {
             return false;
         }
     }
 
-    private static int positive(String text) {
+    private static int parsePositive(String text) {
         int value = Integer.parseInt(text);
         if (value <= 0) {
             throw new IllegalArgumentException(text);

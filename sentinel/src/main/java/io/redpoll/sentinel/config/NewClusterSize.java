@@ -2,13 +2,13 @@ package io.redpoll.sentinel.config;
 
 /// The size of the cluster that the sentinels create: `sentinel create-cluster`.
 ///
-/// @param replicas the number of replicas of each master
-public record NewClusterSize(int shards, int replicas) {
+/// @param replicasPerShard the number of replicas of each master
+public record NewClusterSize(int shards, int replicasPerShard) {
     static final int SHARDS_MAX = 1_000;
     static final int REPLICAS_MAX = 100;
 
     /// Number of nodes in a shard.
-    public int nodes() {
-        return 1 + replicas;
+    public int nodesPerShard() {
+        return 1 + replicasPerShard;
     }
 }

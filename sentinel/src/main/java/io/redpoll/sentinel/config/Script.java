@@ -30,7 +30,7 @@ public enum Script {
     }
 
     /// Redis's error for a file that cannot be run.
-    String notExecutable() {
+    String notExecutableMessage() {
         return title + " seems non existing or non executable";
     }
 }

@@ -17,27 +17,27 @@ import org.jspecify.annotations.Nullable;
 /// The configuration from sentinel.conf and the command line.
 ///
 /// @param directives the directives that nodes have, too
-/// @param local the settings of this sentinel that commands can change
+/// @param localSettings the settings of this sentinel that commands can change
 /// @param file writes changes back to sentinel.conf
 /// @param directory keeps the identity, the group's log and its snapshots: `dir`, or a [DataDirectory] below it
 /// @param peers `sentinel peers`: RESP addresses of all sentinels, with or without this one
 /// @param knownSentinels `sentinel known-sentinel`: the other sentinels of all masters, each once
 /// @param knownReplicas `sentinel known-replica`, by the name of the master
-/// @param timing `sentinel election-timeout`
+/// @param raftTiming `sentinel election-timeout`
 /// @param id `sentinel myid`; null to create one at the first start
-/// @param newCluster `sentinel create-cluster`; null if an operator creates the cluster
+/// @param newClusterSize `sentinel create-cluster`; null if an operator creates the cluster
 /// @param masters the directives of each, in the file's order
 public record SentinelConfig(
         SentinelDirectives directives,
-        LocalSettings local,
+        LocalSettings localSettings,
         SentinelRewrite file,
         Path directory,
         List<HostAndPort> peers,
         List<HostAndPort> knownSentinels,
         Map<String, List<HostAndPort>> knownReplicas,
-        RaftTiming timing,
+        RaftTiming raftTiming,
         @Nullable String id,
-        @Nullable NewClusterSize newCluster,
+        @Nullable NewClusterSize newClusterSize,
         List<MasterDirectives> masters) {
     public SentinelConfig {
         peers = List.copyOf(peers);
@@ -49,7 +49,17 @@ public record SentinelConfig(
     /// The same configuration with another directory for the data.
     public SentinelConfig withDirectory(Path data) {
         return new SentinelConfig(
-                directives, local, file, data, peers, knownSentinels, knownReplicas, timing, id, newCluster, masters);
+                directives,
+                localSettings,
+                file,
+                data,
+                peers,
+                knownSentinels,
+                knownReplicas,
+                raftTiming,
+                id,
+                newClusterSize,
+                masters);
     }
 
     public ServerConfig server() {
@@ -80,7 +90,7 @@ public record SentinelConfig(
     }
 
     /// `bind`: addresses to listen on; empty for all.
-    public List<String> bind() {
+    public List<String> bindAddresses() {
         return server().hasDefaultBind() ? List.of() : server().bind();
     }
 
@@ -90,33 +100,33 @@ public record SentinelConfig(
     }
 
     /// `cluster-secret`; empty for none.
-    public String ownSecret() {
+    public String clusterSecret() {
         return directives.clusterSecret();
     }
 
     /// `sentinel announce-ip`: the host at which others reach this sentinel; null to detect it.
     public @Nullable String announceHost() {
-        var host = local.get(LocalSettings.ANNOUNCE_IP);
+        var host = localSettings.get(LocalSettings.ANNOUNCE_IP);
         return host.isEmpty() ? null : host;
     }
 
     /// `sentinel announce-port`; 0 for the port.
     public int announcePort() {
-        return local.get(LocalSettings.ANNOUNCE_PORT);
+        return localSettings.get(LocalSettings.ANNOUNCE_PORT);
     }
 
     /// `sentinel sentinel-user`; empty for the default user.
     public String peerUser() {
-        return local.get(LocalSettings.SENTINEL_USER);
+        return localSettings.get(LocalSettings.SENTINEL_USER);
     }
 
     /// `sentinel sentinel-pass`; empty for none.
     public String peerPassword() {
-        return local.get(LocalSettings.SENTINEL_PASS);
+        return localSettings.get(LocalSettings.SENTINEL_PASS);
     }
 
     /// The settings of a master in the file.
-    public Settings settings(String name) {
+    public Settings masterSettings(String name) {
         return masters.stream()
                 .filter(master -> master.name().equals(name))
                 .map(MasterDirectives::settings)

@@ -22,26 +22,26 @@ public final class SentinelFile {
 
     private final List<HostAndPort> peers = new ArrayList<>();
     private final List<HostAndPort> knownSentinels = new ArrayList<>();
-    private RaftTiming timing = RaftTiming.DEFAULT;
+    private RaftTiming raftTiming = RaftTiming.DEFAULT;
     private @Nullable String id;
-    private @Nullable NewClusterSize newCluster;
+    private @Nullable NewClusterSize newClusterSize;
     private final Map<String, MasterDirectives> masters = new LinkedHashMap<>();
     private final Map<String, List<HostAndPort>> knownReplicas = new LinkedHashMap<>();
-    private final List<String> withoutEffect = new ArrayList<>();
+    private final List<String> ignoredDirectives = new ArrayList<>();
 
     /// Parses all lines.
     ///
     /// @throws ConfigFileException if a line is not valid
     public SentinelConfig read(ConfigLines lines) throws ConfigFileException {
         var directives = SentinelDirectives.read(lines);
-        withoutEffect.addAll(directives.ignoredDirectives());
+        ignoredDirectives.addAll(directives.ignoredDirectives());
         var file = new SentinelRewrite(lines);
         var local = new LocalSettings(lines, directives, file);
         for (var line : lines.lines()) {
             try {
                 // Without arguments, it is the option of `redis-server --sentinel`.
                 if (line.name().equals("sentinel") && !line.arguments().isEmpty()) {
-                    read(line.arguments(), local);
+                    readSentinelLine(line.arguments(), local);
                 }
             } catch (ConfigException wrong) {
                 throw line.invalidLineError(wrong.reason());
@@ -57,41 +57,43 @@ public final class SentinelFile {
                 peers,
                 knownSentinels.stream().distinct().toList(),
                 knownReplicas,
-                timing,
+                raftTiming,
                 id,
-                newCluster,
+                newClusterSize,
                 List.copyOf(masters.values()));
     }
 
     /// Directives that have no effect, for one line in the log.
-    public List<String> withoutEffect() {
-        return withoutEffect.stream().distinct().toList();
+    public List<String> ignoredDirectives() {
+        return ignoredDirectives.stream().distinct().toList();
     }
 
     /// @param words those after `sentinel`
-    private void read(List<String> words, LocalSettings local) throws ConfigException {
+    private void readSentinelLine(List<String> words, LocalSettings local) throws ConfigException {
         var directive = Ascii.toLowerCase(words.getFirst());
         var values = words.subList(1, words.size());
         var setting = MasterSetting.of(directive);
         var script = Script.of(directive);
         switch (directive) {
-            case "monitor" -> monitor(values);
+            case "monitor" -> addMonitoredMaster(values);
             case "peers" -> addPeers(values);
             case "known-sentinel" -> addKnownSentinel(values);
-            case "known-replica", "known-slave" -> addKnownReplica(exactly(3, values));
-            case "rename-command" -> local.addRenamed(exactly(3, values).getFirst(), values.get(1), values.get(2));
-            case "election-timeout" -> timing = timing(values);
-            case "create-cluster" -> newCluster = newCluster(values);
-            case "myid" -> id = exactly(1, values).getFirst();
+            case "known-replica", "known-slave" -> addKnownReplica(requireCount(3, values));
+            case "rename-command" ->
+                local.addRenamedCommand(requireCount(3, values).getFirst(), values.get(1), values.get(2));
+            case "election-timeout" -> raftTiming = parseRaftTiming(values);
+            case "create-cluster" -> newClusterSize = parseNewClusterSize(values);
+            case "myid" -> id = requireCount(1, values).getFirst();
             case "current-epoch", "config-epoch", "leader-epoch" -> {} // written by Redis; our epochs are on the nodes
             default -> {
                 if (setting.isPresent()) {
                     boolean isForAll = setting.get() == MasterSetting.CRASH_DETECTION && values.size() == 1;
-                    set(setting.get(), isForAll ? List.of(ControlState.EVERY_SHARD, values.getFirst()) : values);
+                    applyMasterSetting(
+                            setting.get(), isForAll ? List.of(ControlState.EVERY_SHARD, values.getFirst()) : values);
                 } else if (script.isPresent()) {
-                    local.addScript(exactly(2, values).getFirst(), script.get(), values.getLast());
-                } else if (MasterSetting.isWithoutEffect(directive)) {
-                    withoutEffect.add("sentinel " + directive);
+                    local.addScript(requireCount(2, values).getFirst(), script.get(), values.getLast());
+                } else if (MasterSetting.isIgnored(directive)) {
+                    ignoredDirectives.add("sentinel " + directive);
                 } else if (!LocalSettings.isDirective(directive)) {
                     throw new ConfigException("Unrecognized sentinel configuration statement.");
                 }
@@ -99,7 +101,7 @@ public final class SentinelFile {
         }
     }
 
-    private void monitor(List<String> values) throws ConfigException {
+    private void addMonitoredMaster(List<String> values) throws ConfigException {
         if (values.size() != 4) {
             throw new ConfigException("sentinel monitor needs a name, a host, a port and a quorum");
         }
@@ -112,16 +114,16 @@ public final class SentinelFile {
         if (quorum <= 0) {
             throw new ConfigException("Quorum must be 1 or greater.");
         }
-        var known = settings(name).toBuilder().setQuorum(quorum).build();
+        var known = masterSettings(name).toBuilder().setQuorum(quorum).build();
         masters.put(name, new MasterDirectives(name, address, known));
     }
 
-    private void set(MasterSetting setting, List<String> values) throws ConfigException {
+    private void applyMasterSetting(MasterSetting setting, List<String> values) throws ConfigException {
         if (values.size() != 2) {
             throw new ConfigException("wrong number of arguments");
         }
         var name = values.get(0);
-        var settings = settings(name).toBuilder();
+        var settings = masterSettings(name).toBuilder();
         if (!setting.setIfValid(settings, values.get(1))) {
             throw new ConfigException(
                     switch (setting) {
@@ -134,7 +136,7 @@ public final class SentinelFile {
         masters.put(name, new MasterDirectives(name, known == null ? null : known.address(), settings.build()));
     }
 
-    private Settings settings(String name) {
+    private Settings masterSettings(String name) {
         var known = masters.get(name);
         return known == null ? Settings.getDefaultInstance() : known.settings();
     }
@@ -163,7 +165,7 @@ public final class SentinelFile {
                 .add(new HostAndPort(values.get(1), port(values.get(2))));
     }
 
-    private static RaftTiming timing(List<String> values) throws ConfigException {
+    private static RaftTiming parseRaftTiming(List<String> values) throws ConfigException {
         if (values.size() != 2) {
             throw new ConfigException("sentinel election-timeout needs two times in milliseconds");
         }
@@ -175,7 +177,7 @@ public final class SentinelFile {
         return new RaftTiming(min, max);
     }
 
-    private static NewClusterSize newCluster(List<String> values) throws ConfigException {
+    private static NewClusterSize parseNewClusterSize(List<String> values) throws ConfigException {
         if (values.size() != 2) {
             throw new ConfigException("sentinel create-cluster needs the number of shards and of replicas of each");
         }
@@ -199,7 +201,7 @@ public final class SentinelFile {
         return port;
     }
 
-    private static List<String> exactly(int count, List<String> values) throws ConfigException {
+    private static List<String> requireCount(int count, List<String> values) throws ConfigException {
         if (values.size() != count) {
             throw new ConfigException("wrong number of arguments");
         }

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
 /// The group's state may change while a sentinel is down, so what it has written into its file may be outdated at the
 /// next start. That must not be taken for an operator's edit. So a comment holds checksums of the written values.
 public final class SentinelRewrite {
-    private static final String CHECKSUMS = "# Checksums by which the sentinel recognizes what you edit: ";
+    private static final String CHECKSUM_LINE_PREFIX = "# Checksums by which the sentinel recognizes what you edit: ";
     private static final String SENTINEL = "sentinel";
     private static final String MONITOR = "monitor";
 
@@ -47,7 +47,7 @@ public final class SentinelRewrite {
     private static final int REMOVALS_BYTES_MAX = 256 << 10;
 
     /// The limit for the lines about masters. A rewrite has several copies of the file on the heap.
-    private static final long DESCRIBED_CHARS_MAX = StateLimits.PROCESS.heapBytes() / 32;
+    private static final long MASTER_LINE_CHARS_MAX = StateLimits.PROCESS.heapBytes() / 32;
 
     /// The directives that have several values but are not about a master.
     private static final Set<String> GLOBAL_DIRECTIVES = Set.of("peers", "election-timeout", "create-cluster");
@@ -85,16 +85,16 @@ public final class SentinelRewrite {
     private record Master(Shard shard, Settings settings, List<List<String>> sentinels) {}
 
     private final @Nullable Path path;
-    private final Set<Key> setElsewhere;
+    private final Set<Key> keysSetElsewhere;
 
     /// The checksums that were in the file at the start.
     private final Set<String> checksumsAtStart;
 
     /// The values for each key that must be written, a list of words for each line.
-    private final Map<Key, List<List<String>>> wanted = new LinkedHashMap<>();
+    private final Map<Key, List<List<String>>> wantedLines = new LinkedHashMap<>();
 
-    /// The masters whose lines must be removed, except for those in [#wanted].
-    private final Set<String> removed = new HashSet<>();
+    /// The masters whose lines must be removed, except for those in [#wantedLines].
+    private final Set<String> removedMasters = new HashSet<>();
 
     private final Map<String, List<String>> checksumsByMaster = new LinkedHashMap<>();
 
@@ -105,44 +105,44 @@ public final class SentinelRewrite {
     private final Map<Key, Long> charsByKey = new HashMap<>();
 
     /// The masters of the last state, by name. Most entries change only one, and the group waits while they are noted.
-    private Map<String, Master> described = Map.of();
+    private Map<String, Master> lastMastersByName = Map.of();
 
-    private long describedChars;
-    private long removalsBytes;
+    private long masterLineChars;
+    private long removalRecordBytes;
 
     /// Held while the file is written, so that callers who only note a change never wait for the disk.
-    private final Object writing = new Object();
+    private final Object writeLock = new Object();
 
-    private final AtomicLong writeCalls = new AtomicLong();
+    private final AtomicLong startedWriteCalls = new AtomicLong();
 
-    /// How many calls of [#write()] had begun before the last successful rewrite. Guarded by [#writing].
-    private long servedCalls;
+    /// How many calls of [#write()] had begun before the last successful rewrite. Guarded by [#writeLock].
+    private long completedWriteCalls;
 
     SentinelRewrite(ConfigLines lines) {
         path = lines.file();
         for (var line : lines.lines()) {
             var words = line.words();
-            var key = key(words);
+            var key = keyOf(words);
             keysInFile.add(key);
-            if (lines.isInMainFile(line) && isAbout(key, key.name())) {
-                long chars = chars(key, List.of(words.subList(key.words().size(), words.size())));
+            if (lines.isInMainFile(line) && isAboutMaster(key, key.name())) {
+                long chars = lineChars(key, List.of(words.subList(key.words().size(), words.size())));
                 charsByKey.merge(key, chars, Long::sum);
-                describedChars += chars;
+                masterLineChars += chars;
             }
         }
-        setElsewhere = lines.lines().stream()
+        keysSetElsewhere = lines.lines().stream()
                 .filter(line -> !lines.isInMainFile(line))
-                .map(line -> key(line.words()))
+                .map(line -> keyOf(line.words()))
                 .collect(Collectors.toSet());
-        checksumsAtStart = path == null ? Set.of() : checksums(path);
+        checksumsAtStart = path == null ? Set.of() : readChecksums(path);
     }
 
-    private static Set<String> checksums(Path file) {
+    private static Set<String> readChecksums(Path file) {
         try {
-            return read(file).stream()
-                    .filter(line -> line.startsWith(CHECKSUMS))
-                    .flatMap(
-                            line -> Stream.of(line.substring(CHECKSUMS.length()).split(" ", -1)))
+            return readRegularFile(file).stream()
+                    .filter(line -> line.startsWith(CHECKSUM_LINE_PREFIX))
+                    .flatMap(line -> Stream.of(
+                            line.substring(CHECKSUM_LINE_PREFIX.length()).split(" ", -1)))
                     .collect(Collectors.toUnmodifiableSet());
         } catch (IOException gone) {
             return Set.of();
@@ -155,26 +155,26 @@ public final class SentinelRewrite {
     }
 
     /// The origin of the address in `sentinel monitor`.
-    public Origin origin(String master, HostAndPort address) {
-        return origin(master, MONITOR, address.host() + " " + address.port());
+    public Origin addressOrigin(String master, HostAndPort address) {
+        return valueOrigin(master, MONITOR, address.host() + " " + address.port());
     }
 
     /// The part of a master's configured settings that has this origin.
-    public Settings settings(MasterDirectives master, Origin origin) {
+    public Settings settingsWithOrigin(MasterDirectives master, Origin origin) {
         if (master.address() == null) {
             return origin == Origin.CONFIGURATION ? master.settings() : Settings.getDefaultInstance();
         }
         var part = Settings.newBuilder();
         for (var setting : MasterSetting.values()) {
             var value = setting.get(master.settings());
-            if (!value.isEmpty() && origin(master.name(), setting.directive(), value) == origin) {
+            if (!value.isEmpty() && valueOrigin(master.name(), setting.directive(), value) == origin) {
                 setting.set(part, value);
             }
         }
         return part.build();
     }
 
-    private Origin origin(String master, String directive, String value) {
+    private Origin valueOrigin(String master, String directive, String value) {
         if (checksumsAtStart.isEmpty() || isSetElsewhere(MONITOR, master) || isSetElsewhere(directive, master)) {
             return Origin.CONFIGURATION;
         }
@@ -182,7 +182,7 @@ public final class SentinelRewrite {
     }
 
     private boolean isSetElsewhere(String directive, String master) {
-        return setElsewhere.contains(Key.of(SENTINEL, directive, master));
+        return keysSetElsewhere.contains(Key.of(SENTINEL, directive, master));
     }
 
     private static String checksum(String master, String directive, String value) {
@@ -194,16 +194,16 @@ public final class SentinelRewrite {
     /// Notes the line for a key, for the next [#write()].
     ///
     /// @param values empty to remove the line
-    public synchronized void set(List<String> key, List<String> values) {
+    public synchronized void setLine(List<String> key, List<String> values) {
         setLines(key, values.isEmpty() ? List.of() : List.of(values));
     }
 
     synchronized void setLines(List<String> words, List<List<String>> lines) {
         var key = new Key(words);
-        if (setElsewhere.contains(key)) {
+        if (keysSetElsewhere.contains(key)) {
             return;
         }
-        var former = wanted.put(key, lines);
+        var former = wantedLines.put(key, lines);
         if (lines.isEmpty() && !lines.equals(former)) {
             countRemoval(key.name());
         }
@@ -211,52 +211,53 @@ public final class SentinelRewrite {
 
     /// Keeps the notes from growing if clients add and remove ever new users or masters.
     private void countRemoval(String name) {
-        removalsBytes += 128 + 2L * name.length();
-        if (removalsBytes > REMOVALS_BYTES_MAX) {
-            removalsBytes = 0;
-            wanted.entrySet().removeIf(line -> line.getValue().isEmpty() && !keysInFile.contains(line.getKey()));
-            removed.retainAll(keysInFile.stream().map(Key::name).collect(Collectors.toSet()));
+        removalRecordBytes += 128 + 2L * name.length();
+        if (removalRecordBytes > REMOVALS_BYTES_MAX) {
+            removalRecordBytes = 0;
+            wantedLines.entrySet().removeIf(line -> line.getValue().isEmpty() && !keysInFile.contains(line.getKey()));
+            removedMasters.retainAll(keysInFile.stream().map(Key::name).collect(Collectors.toSet()));
         }
     }
 
     /// Notes that a master is no longer monitored. Its scripts and renamed commands stay, because they do not belong to
     /// the group.
-    public synchronized void remove(String master) {
-        removed.add(master);
+    public synchronized void removeMaster(String master) {
+        removedMasters.add(master);
         checksumsByMaster.remove(master);
-        charsByKey.keySet().removeIf(key -> isAbout(key, master));
-        describedChars = charsByKey.values().stream().mapToLong(Long::longValue).sum();
-        described = Map.of(); // lines that were too long may fit now
-        wanted.keySet().removeIf(key -> isAbout(key, master));
+        charsByKey.keySet().removeIf(key -> isAboutMaster(key, master));
+        masterLineChars =
+                charsByKey.values().stream().mapToLong(Long::longValue).sum();
+        lastMastersByName = Map.of(); // lines that were too long may fit now
+        wantedLines.keySet().removeIf(key -> isAboutMaster(key, master));
         countRemoval(master);
     }
 
     /// Notes the monitored masters as they are now. A master that the state lacks keeps its lines, because the state
     /// may be incomplete. So does one whose lines would be invalid or too long: the Raft log still has it.
     ///
-    /// @param self the id of this sentinel
-    public synchronized void describe(ControlState state, String self) {
+    /// @param selfId the id of this sentinel
+    public synchronized void updateMasters(ControlState state, String selfId) {
         var others = state.sentinels().stream()
-                .filter(other -> !other.getId().equals(self) && !other.getInNode() && isPort(other.getPort()))
+                .filter(other -> !other.getId().equals(selfId) && !other.getInNode() && isPort(other.getPort()))
                 .map(other -> List.of(other.getHost(), Integer.toString(other.getPort()), other.getId()))
                 .toList();
         var masters = new HashMap<String, Master>();
         for (var shard : state.shards()) {
             var settings = state.settings(shard.name());
             // The settings follow the address in an entry of their own.
-            if (isWritable(shard) && settings.getQuorum() > 0 && !isSetElsewhere(MONITOR, shard.name())) {
+            if (belongsInFile(shard) && settings.getQuorum() > 0 && !isSetElsewhere(MONITOR, shard.name())) {
                 var master = new Master(shard, settings, others);
                 masters.put(shard.name(), master);
-                if (!master.equals(described.get(shard.name()))) {
-                    describe(shard, settings, others);
+                if (!master.equals(lastMastersByName.get(shard.name()))) {
+                    updateMasterLines(shard, settings, others);
                 }
             }
         }
-        described = masters;
+        lastMastersByName = masters;
     }
 
-    private static boolean isWritable(Shard shard) {
-        return shard.plain()
+    private static boolean belongsInFile(Shard shard) {
+        return shard.isStandalone()
                 && !shard.name().equals(ControlState.EVERY_SHARD)
                 && isPort(shard.master().getPort());
     }
@@ -265,7 +266,7 @@ public final class SentinelRewrite {
         return port > 0 && port <= StateLimits.PORT_MAX;
     }
 
-    private void describe(Shard shard, Settings settings, List<List<String>> sentinels) {
+    private void updateMasterLines(Shard shard, Settings settings, List<List<String>> sentinels) {
         var name = shard.name();
         var host = shard.master().getHost();
         var port = Integer.toString(shard.master().getPort());
@@ -284,39 +285,39 @@ public final class SentinelRewrite {
                 .filter(replica -> isPort(replica.getPort()))
                 .map(replica -> List.of(replica.getHost(), Integer.toString(replica.getPort())))
                 .toList();
-        byDirective.compute("known-replica", (directive, _) -> orPresent(directive, name, replicas));
-        byDirective.compute("known-sentinel", (directive, _) -> orPresent(directive, name, sentinels));
-        if (tryReserve(name, byDirective)) {
+        byDirective.compute("known-replica", (directive, _) -> linesOrPrevious(directive, name, replicas));
+        byDirective.compute("known-sentinel", (directive, _) -> linesOrPrevious(directive, name, sentinels));
+        if (tryReserveChars(name, byDirective)) {
             byDirective.forEach((directive, lines) -> setLines(List.of(SENTINEL, directive, name), lines));
             checksumsByMaster.put(name, checksums);
         }
     }
 
     /// Keeps the present lines until the group has found something, because they are hints for finding it.
-    private @Nullable List<List<String>> orPresent(String directive, String master, List<List<String>> lines) {
-        return lines.isEmpty() ? wanted.get(Key.of(SENTINEL, directive, master)) : lines;
+    private @Nullable List<List<String>> linesOrPrevious(String directive, String master, List<List<String>> lines) {
+        return lines.isEmpty() ? wantedLines.get(Key.of(SENTINEL, directive, master)) : lines;
     }
 
     /// Returns false if the lines of a master do not fit.
-    private boolean tryReserve(String master, Map<String, List<List<String>>> byDirective) {
+    private boolean tryReserveChars(String master, Map<String, List<List<String>>> byDirective) {
         var needed = new HashMap<Key, Long>();
-        long total = describedChars;
+        long total = masterLineChars;
         for (var directive : byDirective.entrySet()) {
             var key = Key.of(SENTINEL, directive.getKey(), master);
-            long chars = chars(key, directive.getValue());
+            long chars = lineChars(key, directive.getValue());
             needed.put(key, chars);
             total += chars - charsByKey.getOrDefault(key, 0L);
         }
-        if (total > DESCRIBED_CHARS_MAX) {
+        if (total > MASTER_LINE_CHARS_MAX) {
             return false;
         }
-        describedChars = total;
+        masterLineChars = total;
         charsByKey.putAll(needed);
         return true;
     }
 
     /// The length of a key's lines. A key without lines counts as one, because it is noted, too.
-    private static long chars(Key key, List<List<String>> lines) {
+    private static long lineChars(Key key, List<List<String>> lines) {
         long valueChars = lines.stream()
                 .flatMap(List::stream)
                 .mapToLong(SentinelRewrite::writtenLength)
@@ -337,19 +338,19 @@ public final class SentinelRewrite {
         if (path == null) {
             return;
         }
-        long call = writeCalls.incrementAndGet();
-        synchronized (writing) {
-            if (call > servedCalls) {
-                long calls = writeCalls.get();
+        long call = startedWriteCalls.incrementAndGet();
+        synchronized (writeLock) {
+            if (call > completedWriteCalls) {
+                long calls = startedWriteCalls.get();
                 rewrite(path);
-                servedCalls = calls;
+                completedWriteCalls = calls;
             }
         }
     }
 
     private void rewrite(Path file) throws IOException {
-        var before = read(file);
-        var after = rewritten(before);
+        var before = readRegularFile(file);
+        var after = rewrittenLines(before);
         if (after.equals(before)) {
             return;
         }
@@ -360,50 +361,51 @@ public final class SentinelRewrite {
     }
 
     /// Refuses what is not a regular file, because a pipe such as `/dev/stdin` cannot be read twice.
-    private static List<String> read(Path file) throws IOException {
+    private static List<String> readRegularFile(Path file) throws IOException {
         if (!Files.isRegularFile(file)) {
             throw new IOException(file + " is not a regular file");
         }
         return ConfigRewrite.readLines(file);
     }
 
-    private synchronized List<String> rewritten(List<String> before) {
+    private synchronized List<String> rewrittenLines(List<String> before) {
         keysInFile.clear();
-        wanted.forEach((key, lines) -> {
+        wantedLines.forEach((key, lines) -> {
             if (!lines.isEmpty()) {
                 keysInFile.add(key);
             }
         });
-        var missing = new LinkedHashMap<>(wanted);
+        var missing = new LinkedHashMap<>(wantedLines);
         var after = new ArrayList<String>();
         for (var line : before) {
             var words = line.strip().startsWith("#") ? null : ConfigWords.split(line);
             if (words == null || words.isEmpty()) {
-                if (checksumsByMaster.isEmpty() || !line.startsWith(CHECKSUMS)) {
+                if (checksumsByMaster.isEmpty() || !line.startsWith(CHECKSUM_LINE_PREFIX)) {
                     after.add(line);
                 }
                 continue;
             }
-            var key = key(words);
+            var key = keyOf(words);
             keysInFile.add(key);
             var values = missing.remove(key);
             if (values != null) {
                 boolean isSame = values.equals(List.of(words.subList(key.words().size(), words.size())));
-                after.addAll(isSame ? List.of(line) : lines(key, values));
-            } else if (!wanted.containsKey(key) && !(removed.contains(key.name()) && isAbout(key, key.name()))) {
+                after.addAll(isSame ? List.of(line) : formatLines(key, values));
+            } else if (!wantedLines.containsKey(key)
+                    && !(removedMasters.contains(key.name()) && isAboutMaster(key, key.name()))) {
                 after.add(line);
             }
         }
-        missing.forEach((key, values) -> after.addAll(lines(key, values)));
+        missing.forEach((key, values) -> after.addAll(formatLines(key, values)));
         if (!checksumsByMaster.isEmpty()) {
             var checksums = new TreeSet<String>();
             checksumsByMaster.values().forEach(checksums::addAll);
-            after.add(CHECKSUMS + String.join(" ", checksums));
+            after.add(CHECKSUM_LINE_PREFIX + String.join(" ", checksums));
         }
         return after;
     }
 
-    private static List<String> lines(Key key, List<List<String>> values) {
+    private static List<String> formatLines(Key key, List<List<String>> values) {
         return values.stream()
                 .map(words -> Stream.concat(key.words().stream(), words.stream())
                         .map(ConfigWords::quoteIfNeeded)
@@ -411,7 +413,7 @@ public final class SentinelRewrite {
                 .toList();
     }
 
-    private static Key key(List<String> words) {
+    private static Key keyOf(List<String> words) {
         var name = Ascii.toLowerCase(words.getFirst());
         if (name.equals("user") && words.size() > 1) {
             // An environment variable has the name and the rules in one word.
@@ -426,7 +428,7 @@ public final class SentinelRewrite {
                 : Key.of(name, directive, words.get(2));
     }
 
-    private static boolean isAbout(Key key, String master) {
+    private static boolean isAboutMaster(Key key, String master) {
         var words = key.words();
         return words.size() == 3
                 && key.name().equals(master)

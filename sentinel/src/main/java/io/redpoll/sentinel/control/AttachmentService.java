@@ -26,15 +26,15 @@ import org.jspecify.annotations.Nullable;
 
 /// Serves `cluster-cli sentinels`, which changes the members of the group. Calls run in virtual threads and may wait.
 public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
-    private static final int ANSWER_MS_MAX = 2_000;
+    private static final int REPLY_TIMEOUT_MS = 2_000;
 
     private final ControlGroup group;
     private final RpcChannels channels;
 
     /// Held while a call asks other sentinels, because each question has a connection of its own.
-    private final ReentrantLock asking = new ReentrantLock();
+    private final ReentrantLock removalCheckLock = new ReentrantLock();
 
-    private volatile @Nullable Function<ReleaseRequest, HostAndPort> onRelease;
+    private volatile @Nullable Function<ReleaseRequest, HostAndPort> releaseHandler;
 
     public AttachmentService(ControlGroup group, RpcChannels channels) {
         this.group = group;
@@ -43,28 +43,28 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
 
     /// Sets the action for `release`.
     ///
-    /// @param start makes this sentinel leave its group, and returns the address under which it will join the next
-    ///     group
-    public void onRelease(Function<ReleaseRequest, HostAndPort> start) {
-        onRelease = start;
+    /// @param handler makes this sentinel leave its group, and returns the address under which it will join the
+    ///     next group
+    public void onRelease(Function<ReleaseRequest, HostAndPort> handler) {
+        releaseHandler = handler;
     }
 
     @Override
     public void release(ReleaseRequest request, StreamObserver<ReleaseReply> replies) {
-        var start = onRelease;
+        var handler = releaseHandler;
         var reply = ReleaseReply.newBuilder();
-        if (start == null) {
+        if (handler == null) {
             reply.setRefusal("this sentinel belongs to a node, or is starting");
         } else if (request.getGroupCount() > StateLimits.SENTINELS_MAX
-                || StateLimits.invalidField(request).isPresent()
+                || StateLimits.describeInvalidField(request).isPresent()
                 || !Peer.isValidAddress(new HostAndPort(request.getAskedHost(), 1))) {
             reply.setRefusal("the request has too many addresses, or an invalid one");
-        } else if (isInUse() && !isRemoved(request)) {
+        } else if (isInUse() && !wasRemovedFromGroup(request)) {
             reply.setRefusal("this sentinel watches masters already");
         } else if (!group.tryCountGroupChange()) {
             reply.setRefusal(ControlGroup.TOO_MANY_CHANGES);
         } else {
-            reply.setSelf(toWire(start.apply(request)));
+            reply.setSelf(toWire(handler.apply(request)));
         }
         replies.onNext(reply.build());
         replies.onCompleted();
@@ -76,14 +76,14 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
     }
 
     /// Whether the other members report that this sentinel was removed from the group. False while another call asks.
-    private boolean isRemoved(ReleaseRequest request) {
-        if (!asking.tryLock()) {
+    private boolean wasRemovedFromGroup(ReleaseRequest request) {
+        if (!removalCheckLock.tryLock()) {
             return false;
         }
         try {
             return isReportedRemoved(request);
         } finally {
-            asking.unlock();
+            removalCheckLock.unlock();
         }
     }
 
@@ -94,10 +94,10 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
             if (Context.current().isCancelled()) {
                 return false;
             }
-            var member = Peer.of(other).member();
+            var member = Peer.of(other).address();
             try {
                 var peers = channels.askForGroup(
-                                member.host(), member.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX)
+                                member.host(), member.port(), GroupRequest.getDefaultInstance(), REPLY_TIMEOUT_MS)
                         .getPeersList();
                 isAnswered |= !peers.isEmpty();
                 if (peers.stream().anyMatch(peer -> peer.getId().equals(self.id()))) {
@@ -124,11 +124,11 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
     @Override
     public void keep(KeepRequest request, StreamObserver<KeepReply> replies) {
         var kept = request.getMembersList().stream()
-                .map(peer -> Peer.of(peer).member())
+                .map(peer -> Peer.of(peer).address())
                 .toList();
         var reply = KeepReply.newBuilder();
         try {
-            group.keepOnly(kept);
+            group.keepOnlyMembers(kept);
             for (var former : group.state().sentinels()) {
                 if (!kept.contains(new HostAndPort(former.getHost(), former.getPort()))) {
                     group.propose(ControlEntry.newBuilder().setPart(former.getId()));

@@ -21,17 +21,17 @@ import java.util.concurrent.TimeUnit;
 /// once: the group refuses a second cluster, and nodes that have data or belong to a cluster are not used. So processes
 /// may start in any order and at any time.
 public final class ClusterCreation implements Runnable {
-    private static final int ANSWER_MS_MAX = 1_000;
+    private static final int REPLY_TIMEOUT_MS = 1_000;
     private static final long RETRY_MS = 200;
-    private static final long REPORT_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long LOG_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
     private final NewClusterSize size;
     private final ControlGroup group;
     private final ControlService control;
     private final RpcChannels channels;
     private final Events events;
-    private String reported = "";
-    private long reportedNs;
+    private String lastLoggedReason = "";
+    private long lastLoggedAtNs;
 
     public ClusterCreation(
             NewClusterSize size, ControlGroup group, ControlService control, RpcChannels channels, Events events) {
@@ -47,8 +47,8 @@ public final class ClusterCreation implements Runnable {
     public void run() {
         try {
             while (group.state().map().getNodesCount() == 0) {
-                if (group.leads()) {
-                    attempt();
+                if (group.isLeader()) {
+                    tryCreateCluster();
                 }
                 Thread.sleep(RETRY_MS);
             }
@@ -57,39 +57,39 @@ public final class ClusterCreation implements Runnable {
         }
     }
 
-    private void attempt() {
-        var nodes = newNodes();
+    private void tryCreateCluster() {
+        var nodes = collectNewNodes();
         var shards = new NewShards(size, nodes);
-        if (!shards.missing().isEmpty()) {
-            report("waiting for nodes, " + nodes.size() + " are connected: " + shards.missing());
+        if (!shards.describeMissingNodes().isEmpty()) {
+            logWaitReason("waiting for nodes, " + nodes.size() + " are connected: " + shards.describeMissingNodes());
             return;
         }
         try {
             var reply = control.propose(
-                    Proposal.newBuilder().setCreate(shards.toCreate()).build());
+                    Proposal.newBuilder().setCreate(shards.toCreateRequest()).build());
             if (reply.getAccepted()) {
-                events.notice("Created a cluster of " + size.shards() + " shards with " + nodes.size() + " nodes");
+                events.logNotice("Created a cluster of " + size.shards() + " shards with " + nodes.size() + " nodes");
             } else {
-                report(reply.getReason());
+                logWaitReason(reply.getReason());
             }
         } catch (IOException noAgreement) {
-            report(String.valueOf(noAgreement.getMessage()));
+            logWaitReason(String.valueOf(noAgreement.getMessage()));
         }
     }
 
     /// Collects the new nodes from all sentinels, because each node is connected to only one sentinel.
-    private List<NodeEntry> newNodes() {
+    private List<NodeEntry> collectNewNodes() {
         var byId = new HashMap<String, NodeEntry>();
         control.newNodes().forEach(node -> byId.put(node.getId(), node));
-        for (var member : group.members()) {
-            if (!member.equals(group.self())) {
+        for (var member : group.memberAddresses()) {
+            if (!member.equals(group.selfAddress())) {
                 try {
                     channels
-                            .peer(member.host(), member.port(), ANSWER_MS_MAX)
+                            .peerStub(member.host(), member.port(), REPLY_TIMEOUT_MS)
                             .newNodes(NewNodesRequest.getDefaultInstance())
                             .getNodesList()
                             .stream()
-                            .filter(UnknownNodes::isSmall)
+                            .filter(UnknownNodes::isWithinSizeLimit)
                             .limit(Math.max(0, 2 * StateLimits.PROCESS.nodesMax() - byId.size()))
                             .forEach(node -> byId.put(node.getId(), node));
                 } catch (StatusRuntimeException unanswered) {
@@ -101,12 +101,12 @@ public final class ClusterCreation implements Runnable {
     }
 
     /// Logs the reason: at once if it is new, otherwise every ten seconds.
-    private void report(String reason) {
+    private void logWaitReason(String reason) {
         long nowNs = System.nanoTime();
-        if (!reason.equals(reported) || nowNs - reportedNs >= REPORT_NS) {
-            reported = reason;
-            reportedNs = nowNs;
-            events.notice("Cannot create the cluster yet: " + reason);
+        if (!reason.equals(lastLoggedReason) || nowNs - lastLoggedAtNs >= LOG_INTERVAL_NS) {
+            lastLoggedReason = reason;
+            lastLoggedAtNs = nowNs;
+            events.logNotice("Cannot create the cluster yet: " + reason);
         }
     }
 }

@@ -29,16 +29,16 @@ import org.jspecify.annotations.Nullable;
 /// nodes in its map are asked for their own maps. The newest map is adopted if a majority of the nodes has it;
 /// otherwise an operator must decide (`cluster-cli adopt`). Safe for any thread.
 final class ClusterMapRecovery {
-    private static final int ANSWER_MS_MAX = 1_000;
+    private static final int REPLY_TIMEOUT_MS = 1_000;
     private static final long RETRY_MS = 1_000;
-    private static final int REQUESTS_MAX = 16;
+    private static final int PARALLEL_REQUESTS_MAX = 16;
 
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Events events;
 
     /// The nodes that have sent their map, by connection. The maps are too large to keep.
-    private final Map<Object, NodeEntry> offering = new ConcurrentHashMap<>();
+    private final Map<Object, NodeEntry> nodesOfferingMap = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isRunning = new AtomicBoolean();
     private volatile String lastWarning = "";
@@ -49,26 +49,26 @@ final class ClusterMapRecovery {
         this.events = events;
     }
 
-    void offered(Object connection, NodeEntry node, ClusterMap map) {
+    void onMapOffered(Object connection, NodeEntry node, ClusterMap map) {
         if (!isNeeded()) {
             return;
         }
         if (map.getNodesCount() > StateLimits.PROCESS.nodesMax()) {
-            warn("the heap of this sentinel is too small for so many nodes");
+            warnIfNewReason("the heap of this sentinel is too small for so many nodes");
             return;
         }
-        offering.put(connection, node);
-        runSoon();
+        nodesOfferingMap.put(connection, node);
+        startIfNeeded();
     }
 
-    private void runSoon() {
-        if (isNeeded() && !offering.isEmpty() && isRunning.compareAndSet(false, true)) {
+    private void startIfNeeded() {
+        if (isNeeded() && !nodesOfferingMap.isEmpty() && isRunning.compareAndSet(false, true)) {
             Thread.ofVirtual().name("adoption").start(this::run);
         }
     }
 
-    void gone(Object connection) {
-        offering.remove(connection);
+    void onDisconnect(Object connection) {
+        nodesOfferingMap.remove(connection);
     }
 
     private boolean isNeeded() {
@@ -77,14 +77,14 @@ final class ClusterMapRecovery {
 
     private void run() {
         try {
-            for (var node : offering.values()) {
+            for (var node : nodesOfferingMap.values()) {
                 if (!isNeeded() || group.isClosed()) {
                     return;
                 }
-                var map = mapOf(node);
-                map.ifPresent(this::tryOnce);
+                var map = fetchMap(node);
+                map.ifPresent(this::tryAdoptNewestMap);
                 if (map.isEmpty() && lastWarning.isEmpty()) {
-                    warn("the node at " + node.getHost() + ":" + node.getPeerPort() + " does not answer");
+                    warnIfNewReason("the node at " + node.getHost() + ":" + node.getPeerPort() + " does not answer");
                 }
                 Thread.sleep(RETRY_MS);
             }
@@ -93,21 +93,23 @@ final class ClusterMapRecovery {
         } finally {
             isRunning.set(false);
         }
-        runSoon();
+        startIfNeeded();
     }
 
-    private void tryOnce(ClusterMap first) {
+    private void tryAdoptNewestMap(ClusterMap offeredMap) {
         var maps = new Tally();
-        try (var threads =
-                Executors.newFixedThreadPool(REQUESTS_MAX, Thread.ofVirtual().factory())) {
-            first.getNodesList()
-                    .forEach(node -> threads.execute(() -> mapOf(node).ifPresent(maps::add)));
+        try (var threads = Executors.newFixedThreadPool(
+                PARALLEL_REQUESTS_MAX, Thread.ofVirtual().factory())) {
+            offeredMap
+                    .getNodesList()
+                    .forEach(node -> threads.execute(() -> fetchMap(node).ifPresent(maps::add)));
         }
-        var newest = maps.newestOr(first);
+        var newest = maps.newestOr(offeredMap);
         int agreeing = maps.count(newest);
         if (agreeing <= newest.getNodesCount() / 2) {
-            warn("only " + agreeing + " of " + newest.getNodesCount() + " nodes have the newest one, version "
-                    + newest.getVersion() + "; use cluster-cli adopt to accept it nevertheless");
+            warnIfNewReason(
+                    "only " + agreeing + " of " + newest.getNodesCount() + " nodes have the newest one, version "
+                            + newest.getVersion() + "; use cluster-cli adopt to accept it nevertheless");
             return;
         }
         try {
@@ -115,20 +117,20 @@ final class ClusterMapRecovery {
                     .setProposal(
                             Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(newest))));
             if (outcome.getAccepted()) {
-                events.notice("the sentinels had no cluster map; adopted version " + newest.getVersion() + " from "
+                events.logNotice("the sentinels had no cluster map; adopted version " + newest.getVersion() + " from "
                         + agreeing + " of " + newest.getNodesCount() + " nodes");
             } else if (isNeeded()) {
-                warn(outcome.getReason());
+                warnIfNewReason(outcome.getReason());
             }
         } catch (IOException noAgreement) {
-            warn(String.valueOf(noAgreement.getMessage()));
+            warnIfNewReason(String.valueOf(noAgreement.getMessage()));
         }
     }
 
-    private void warn(String reason) {
+    private void warnIfNewReason(String reason) {
         if (!lastWarning.equals(reason)) {
             lastWarning = reason;
-            events.notice("nodes have a cluster map and the sentinels have none; it is not adopted yet: " + reason);
+            events.logNotice("nodes have a cluster map and the sentinels have none; it is not adopted yet: " + reason);
         }
     }
 
@@ -160,9 +162,9 @@ final class ClusterMapRecovery {
         }
     }
 
-    private Optional<ClusterMap> mapOf(NodeEntry node) {
+    private Optional<ClusterMap> fetchMap(NodeEntry node) {
         try {
-            var status = channels.clusterNode(node, ANSWER_MS_MAX)
+            var status = channels.clusterNodeStub(node, REPLY_TIMEOUT_MS)
                     .status(StatusRequest.newBuilder().setWithMap(true).build());
             boolean isUsable = status.getNodeId().equals(node.getId())
                     && status.getMap().getNodesCount() <= StateLimits.PROCESS.nodesMax();

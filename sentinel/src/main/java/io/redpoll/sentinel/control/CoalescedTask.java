@@ -7,12 +7,12 @@ import java.util.concurrent.TimeUnit;
 /// Runs a task on a thread of its own. All requests during a run cause one further run, so that a flood of entries
 /// starts no flood of threads. Safe for any thread.
 public final class CoalescedTask {
-    private final ThreadPoolExecutor thread;
+    private final ThreadPoolExecutor executor;
     private final Runnable task;
 
     public CoalescedTask(String name, Runnable task) {
         this.task = task;
-        this.thread = new ThreadPoolExecutor(
+        this.executor = new ThreadPoolExecutor(
                 0,
                 1,
                 1,
@@ -23,7 +23,7 @@ public final class CoalescedTask {
     }
 
     /// Does not block.
-    public void request() {
-        thread.execute(task);
+    public void requestRun() {
+        executor.execute(task);
     }
 }

@@ -40,7 +40,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private static final int HAND_OVER_MS_MAX = 15_000;
 
     /// The part of the caller's deadline that is reserved for the reply.
-    private static final int ANSWER_MS = 200;
+    private static final int REPLY_MARGIN_MS = 200;
 
     private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -53,36 +53,36 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private final RpcChannels channels;
     private final Events events;
     private final NewNodeCheck newNodeCheck;
-    private final Supplier<AdviceReply> advice;
-    private final UnknownNodes unknown;
+    private final Supplier<AdviceReply> adviceSupplier;
+    private final UnknownNodes unknownNodes;
     private final ClusterMapRecovery mapRecovery;
 
     /// The last announcement of each node whose address a thread is updating, by id.
-    private final Map<String, NodeEntry> locating = new ConcurrentHashMap<>();
+    private final Map<String, NodeEntry> pendingAddressUpdates = new ConcurrentHashMap<>();
 
-    /// Hand-overs of shards hold the read lock, and [#resign()] holds the write lock.
-    private final ReentrantReadWriteLock leadership = new ReentrantReadWriteLock();
+    /// Hand-overs of shards hold the read lock, and [#resignLeadership()] holds the write lock.
+    private final ReentrantReadWriteLock leadershipLock = new ReentrantReadWriteLock();
 
-    /// @param advice says which slots should move, and what prevents a failover
+    /// @param adviceSupplier says which slots should move, and what prevents a failover
     public ControlService(
             ControlGroup group,
             ShardSupervisors supervisors,
             MapWatchers watchers,
             RpcChannels channels,
             Events events,
-            Supplier<AdviceReply> advice) {
-        this.advice = advice;
+            Supplier<AdviceReply> adviceSupplier) {
+        this.adviceSupplier = adviceSupplier;
         this.group = group;
         this.supervisors = supervisors;
         this.watchers = watchers;
         this.channels = channels;
         this.events = events;
         this.newNodeCheck = new NewNodeCheck(channels);
-        this.unknown = new UnknownNodes(group, newNodeCheck, events);
-        group.listen(unknown);
-        group.listen((before, after, entry) -> {
+        this.unknownNodes = new UnknownNodes(group, newNodeCheck, events);
+        group.addListener(unknownNodes);
+        group.addListener((before, after, entry) -> {
             if (after.map().getNodesCount() > before.map().getNodesCount()) {
-                locateAnnounced();
+                updateAnnouncedAddresses();
             }
         });
         this.mapRecovery = new ClusterMapRecovery(group, channels, events);
@@ -91,23 +91,23 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     @Override
     public StreamObserver<Announcement> watch(StreamObserver<MapUpdate> updates) {
         var call = (ServerCallStreamObserver<MapUpdate>) updates;
-        var watcher = watchers.open(call);
+        var watcher = watchers.newWatcher(call);
         // Exactly one of the handlers runs, after the last announcement, whichever side ends the call.
-        call.setOnCancelHandler(() -> forget(watcher));
-        call.setOnCloseHandler(() -> forget(watcher));
+        call.setOnCancelHandler(() -> removeWatcher(watcher));
+        call.setOnCloseHandler(() -> removeWatcher(watcher));
         return new StreamObserver<>() {
             @Override
             public void onNext(Announcement announcement) {
-                if (!UnknownNodes.isSmall(announcement.getNode())) {
-                    watcher.announced(announcement); // the node still needs the map
+                if (!UnknownNodes.isWithinSizeLimit(announcement.getNode())) {
+                    watcher.onAnnouncement(announcement); // the node still needs the map
                     return;
                 }
-                unknown.announced(watcher, announcement.getNode());
-                watcher.announced(announcement);
+                unknownNodes.onAnnouncement(watcher, announcement.getNode());
+                watcher.onAnnouncement(announcement);
                 if (announcement.hasMap()) {
-                    mapRecovery.offered(watcher, announcement.getNode(), announcement.getMap());
+                    mapRecovery.onMapOffered(watcher, announcement.getNode(), announcement.getMap());
                 }
-                locateSoon(announcement.getNode());
+                scheduleAddressUpdate(announcement.getNode());
             }
 
             @Override
@@ -115,48 +115,48 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
             @Override
             public void onCompleted() {
-                watcher.complete();
+                watcher.completeCall();
             }
         };
     }
 
-    private void forget(MapWatchers.Watcher watcher) {
-        watcher.remove();
-        unknown.gone(watcher);
-        mapRecovery.gone(watcher);
+    private void removeWatcher(MapWatchers.Watcher watcher) {
+        watcher.unregister();
+        unknownNodes.onDisconnect(watcher);
+        mapRecovery.onDisconnect(watcher);
     }
 
     /// Updates the addresses of nodes in the map, because a tool that adds a node does not know all of them, for
     /// instance the TLS port.
-    private void locateAnnounced() {
-        unknown.announced().forEach(this::locateSoon);
+    private void updateAnnouncedAddresses() {
+        unknownNodes.connectedNodes().forEach(this::scheduleAddressUpdate);
     }
 
-    private void locateSoon(NodeEntry announced) {
-        if (hasMoved(announced) && locating.put(announced.getId(), announced) == null) {
-            Thread.ofVirtual().start(() -> locateUntilCurrent(announced.getId()));
+    private void scheduleAddressUpdate(NodeEntry announced) {
+        if (hasMoved(announced) && pendingAddressUpdates.put(announced.getId(), announced) == null) {
+            Thread.ofVirtual().start(() -> drainAddressUpdates(announced.getId()));
         }
     }
 
-    private void locateUntilCurrent(String id) {
+    private void drainAddressUpdates(String id) {
         NodeEntry last;
         do {
-            last = Objects.requireNonNull(locating.get(id));
+            last = Objects.requireNonNull(pendingAddressUpdates.get(id));
             try {
-                locate(last);
+                updateAddress(last);
             } catch (RuntimeException failure) {
-                events.notice("Cannot update the address of node " + id + ": " + failure);
+                events.logNotice("Cannot update the address of node " + id + ": " + failure);
             }
-        } while (!locating.remove(id, last));
+        } while (!pendingAddressUpdates.remove(id, last));
     }
 
     /// Updates the map if a known node announces another address. Nodes are identified by their ids. Tries again while
     /// the group has no majority: if all addresses have changed, the sentinels must first find each other.
-    private void locate(NodeEntry announced) {
+    private void updateAddress(NodeEntry announced) {
         boolean isFirst = true;
         while (!group.isClosed()
                 && hasMoved(announced)
-                && (isFirst || unknown.announced().contains(announced))) {
+                && (isFirst || unknownNodes.connectedNodes().contains(announced))) {
             try {
                 var outcome = group.propose(ControlEntry.newBuilder()
                         .setLocate(Locate.newBuilder()
@@ -164,12 +164,12 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                 var result = outcome.getAccepted()
                         ? " is now at " + announced.getHost() + ":" + announced.getPort()
                         : " keeps its former address: " + outcome.getReason();
-                events.notice("node " + announced.getId() + result);
+                events.logNotice("node " + announced.getId() + result);
                 return;
             } catch (IOException noAgreement) {
                 if (isFirst) {
-                    events.notice("node " + announced.getId() + " has moved. Waiting for a majority of the sentinels: "
-                            + noAgreement.getMessage());
+                    events.logNotice("node " + announced.getId()
+                            + " has moved. Waiting for a majority of the sentinels: " + noAgreement.getMessage());
                 }
                 isFirst = false;
                 LockSupport.parkNanos(RETRY_NS);
@@ -186,7 +186,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     /// Nodes that are connected to this sentinel and are not in the cluster map.
     public List<NodeEntry> newNodes() {
-        return unknown.outsideMap();
+        return unknownNodes.nodesOutsideMap();
     }
 
     @Override
@@ -197,7 +197,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     @Override
     public void advise(AdviceRequest request, StreamObserver<AdviceReply> replies) {
-        replies.onNext(advice.get());
+        replies.onNext(adviceSupplier.get());
         replies.onCompleted();
     }
 
@@ -214,9 +214,9 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
 
     /// The same as the gRPC call, for callers in this process.
     public ProposalReply propose(Proposal proposal) throws IOException {
-        var refusal = newNodeCheck.refusal(proposal);
+        var refusal = newNodeCheck.refusalReason(proposal);
         if (refusal.isPresent()) {
-            return reply(refusal);
+            return proposalReply(refusal);
         }
         var outcome = group.commit(ControlEntry.newBuilder().setProposal(proposal));
         var node = proposal.hasForget()
@@ -227,7 +227,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                         .anyMatch(mark -> mark.getNodeId().equals(node)))
                 .findFirst();
         if (outcome.getAccepted() && leftShard.isPresent()) {
-            return reply(supervisors.agreements().awaitRemoval(leftShard.get(), List.of(node)));
+            return proposalReply(supervisors.voterAgreements().awaitRemoval(leftShard.get(), List.of(node)));
         }
         return ProposalReply.newBuilder()
                 .setAccepted(outcome.getAccepted())
@@ -236,7 +236,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                 .build();
     }
 
-    private ProposalReply reply(Optional<String> refusal) {
+    private ProposalReply proposalReply(Optional<String> refusal) {
         return ProposalReply.newBuilder()
                 .setAccepted(refusal.isEmpty())
                 .setReason(refusal.orElse(""))
@@ -260,12 +260,14 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     /// @throws StatusRuntimeException if the group's leader has received the request and did not answer in time
     public HandOverReply handOver(HandOverRequest request) {
         if (request.getForwarded()) {
-            return handOverHere(request);
+            return handOverLocally(request);
         }
-        var task = supervisors.withGoal(request);
-        var callers = Context.current().getDeadline();
+        var task = supervisors.withResolvedGoal(request);
+        var callerDeadline = Context.current().getDeadline();
         var deadline = Deadline.after(HAND_OVER_MS_MAX, TimeUnit.MILLISECONDS);
-        deadline = callers == null ? deadline : deadline.minimum(callers.offset(-ANSWER_MS, TimeUnit.MILLISECONDS));
+        deadline = callerDeadline == null
+                ? deadline
+                : deadline.minimum(callerDeadline.offset(-REPLY_MARGIN_MS, TimeUnit.MILLISECONDS));
         while (true) {
             var reply = handOverByLeader(task, deadline);
             if (!reply.getNotLeading()
@@ -279,13 +281,13 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     private HandOverReply handOverByLeader(HandOverRequest task, Deadline deadline) {
-        var leader = group.leader();
-        if (group.leads() || leader.isEmpty() || leader.get().equals(group.self())) {
-            return handOverHere(task);
+        var leader = group.leaderAddress();
+        if (group.isLeader() || leader.isEmpty() || leader.get().equals(group.selfAddress())) {
+            return handOverLocally(task);
         }
         int leftMs = (int) Math.max(1, deadline.timeRemaining(TimeUnit.MILLISECONDS));
         try {
-            return channels.control(leader.get().host(), leader.get().port(), leftMs)
+            return channels.controlStub(leader.get().host(), leader.get().port(), leftMs)
                     .handOver(task.toBuilder().setForwarded(true).build());
         } catch (StatusRuntimeException unanswered) {
             if (unanswered.getStatus().getCode() != Status.Code.UNAVAILABLE) {
@@ -299,32 +301,32 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     /// Runs outside of the caller's context. Otherwise a caller that stops would cancel the election half-way.
-    private HandOverReply handOverHere(HandOverRequest request) {
-        var callers = Context.ROOT.attach();
-        leadership.readLock().lock();
+    private HandOverReply handOverLocally(HandOverRequest request) {
+        var callerContext = Context.ROOT.attach();
+        leadershipLock.readLock().lock();
         try {
             return supervisors.handOver(request);
         } finally {
-            leadership.readLock().unlock();
-            Context.ROOT.detach(callers);
+            leadershipLock.readLock().unlock();
+            Context.ROOT.detach(callerContext);
         }
     }
 
     /// Makes another sentinel the leader if this one leads. Call it before this sentinel stops, while the others
     /// can still reach it. Hand-overs of shards that have begun are completed first, and later ones go to the new
     /// leader.
-    public void resign() {
-        if (!group.leads()) {
+    public void resignLeadership() {
+        if (!group.isLeader()) {
             return;
         }
         try {
-            boolean isLocked = leadership.writeLock().tryLock(RESIGN_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
+            boolean isLocked = leadershipLock.writeLock().tryLock(RESIGN_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
             try {
                 group.handOverLeadership()
-                        .ifPresent(leader -> events.notice("Handed the Raft leadership over to " + leader));
+                        .ifPresent(leader -> events.logNotice("Handed the Raft leadership over to " + leader));
             } finally {
                 if (isLocked) {
-                    leadership.writeLock().unlock();
+                    leadershipLock.writeLock().unlock();
                 }
             }
         } catch (IOException closing) {

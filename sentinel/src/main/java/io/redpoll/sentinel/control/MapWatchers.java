@@ -44,40 +44,40 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
     private static final int CACHED_UPDATES_MAX = 8;
 
-    private final String id;
+    private final String sentinelId;
     private final BooleanSupplier hasLeader;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
 
     /// Versions usually share most of their data, but need not. If the heap runs short, a node gets the whole map.
-    private final Deque<SoftReference<Version>> recent = new ConcurrentLinkedDeque<>();
+    private final Deque<SoftReference<Version>> recentVersions = new ConcurrentLinkedDeque<>();
 
     /// Released by each change of the map.
     private final Semaphore changeSignal = new Semaphore(0);
 
-    private final Thread thread =
+    private final Thread senderThread =
             Thread.ofPlatform().name("map updates").daemon().unstarted(this::run);
     private final AtomicBoolean isStarted = new AtomicBoolean();
-    private volatile Version newest = new Version(0, ClusterMap.getDefaultInstance());
-    private volatile boolean isEnded;
+    private volatile Version newestVersion = new Version(0, ClusterMap.getDefaultInstance());
+    private volatile boolean hasLeftGroup;
     private volatile boolean isClosed;
 
-    /// @param id the id of this sentinel
+    /// @param sentinelId the id of this sentinel
     /// @param hasLeader whether this sentinel knows a leader of its group
-    public MapWatchers(String id, BooleanSupplier hasLeader) {
-        this.id = id;
+    public MapWatchers(String sentinelId, BooleanSupplier hasLeader) {
+        this.sentinelId = sentinelId;
         this.hasLeader = hasLeader;
     }
 
     @Override
-    public void applied(ControlState before, ControlState after, ControlEntry entry) {
-        var former = newest;
+    public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
+        var former = newestVersion;
         if (!former.map.equals(after.map())) {
             var next = new Version(former.serial + 1, after.map());
-            newest = next;
-            former.updates.clear();
-            recent.addFirst(new SoftReference<>(next));
+            newestVersion = next;
+            former.updatesByFormerSerial.clear();
+            recentVersions.addFirst(new SoftReference<>(next));
             if (next.serial > RECENT_VERSIONS) {
-                recent.removeLast();
+                recentVersions.removeLast();
             }
             changeSignal.release();
         }
@@ -101,7 +101,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                 changeSignal.drainPermits();
                 sentAtNs = System.nanoTime();
                 boolean hasRaftLeader = hasLeader.getAsBoolean();
-                watchers.forEach(watcher -> watcher.send(hasRaftLeader));
+                watchers.forEach(watcher -> watcher.sendUpdate(hasRaftLeader));
                 pauseNs = hasChanged ? pauseFactor * PAUSE_NS_PER_NODE * watchers.size() : 0;
                 pauseFactor = hasChanged ? Math.min(PAUSE_FACTOR_MAX, 2 * pauseFactor) : 1;
             }
@@ -111,23 +111,23 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     }
 
     /// Disconnects all nodes, so that they connect to another sentinel: this one gets no changes of the map any more.
-    public void end() {
-        isEnded = true;
-        watchers.forEach(Watcher::end);
+    public void disconnectAll() {
+        hasLeftGroup = true;
+        watchers.forEach(Watcher::disconnect);
     }
 
     /// Takes a new call of a node, which gets nothing before its first announcement. When the call is over,
-    /// the caller must [remove][Watcher#remove()] the watcher.
-    Watcher open(ServerCallStreamObserver<MapUpdate> call) {
+    /// the caller must [remove][Watcher#unregister()] the watcher.
+    Watcher newWatcher(ServerCallStreamObserver<MapUpdate> call) {
         var watcher = new Watcher(call);
-        call.setOnReadyHandler(watcher::catchUp);
+        call.setOnReadyHandler(watcher::sendUpdateIfBehind);
         return watcher;
     }
 
     @Override
     public void close() {
         isClosed = true;
-        thread.interrupt();
+        senderThread.interrupt();
     }
 
     /// One version of the map.
@@ -138,7 +138,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         final ClusterMap map;
 
         /// The updates that lead to this version, by the serial number of a former one. Most nodes need the same one.
-        final Map<Long, MapUpdate> updates = new ConcurrentHashMap<>();
+        final Map<Long, MapUpdate> updatesByFormerSerial = new ConcurrentHashMap<>();
 
         private volatile @Nullable Integer checksum;
 
@@ -166,10 +166,10 @@ public final class MapWatchers implements StateListener, AutoCloseable {
             if (former == null || former.map.getNodesCount() == 0) {
                 return MapUpdate.newBuilder().setMap(map).build();
             }
-            if (updates.size() > CACHED_UPDATES_MAX) {
-                updates.clear();
+            if (updatesByFormerSerial.size() > CACHED_UPDATES_MAX) {
+                updatesByFormerSerial.clear();
             }
-            return updates.computeIfAbsent(
+            return updatesByFormerSerial.computeIfAbsent(
                     former.serial,
                     _ -> MapChanges.between(former.map, map)
                             .map(change ->
@@ -184,7 +184,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
         /// The map that the node has; empty if it is not known. Each node that stops reading may have another one.
         @GuardedBy("this")
-        private SoftReference<Version> known = new SoftReference<>(null);
+        private SoftReference<Version> knownVersion = new SoftReference<>(null);
 
         @GuardedBy("this")
         private boolean isAnnounced;
@@ -200,50 +200,50 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         }
 
         /// Begins to send, if this is the node's first announcement.
-        void announced(Announcement announcement) {
+        void onAnnouncement(Announcement announcement) {
             synchronized (this) {
                 if (isAnnounced || isCallClosed) {
                     return;
                 }
                 isAnnounced = true;
-                known = recent.stream()
+                knownVersion = recentVersions.stream()
                         .flatMap(version -> Stream.ofNullable(version.get()))
                         .filter(version -> version.isKnownTo(announcement))
                         .findFirst()
                         .map(SoftReference::new)
-                        .orElse(known);
+                        .orElse(knownVersion);
                 watchers.add(this);
             }
             if (isStarted.compareAndSet(false, true)) {
-                thread.start();
+                senderThread.start();
             }
-            catchUp();
-            if (isEnded) {
-                end();
+            sendUpdateIfBehind();
+            if (hasLeftGroup) {
+                disconnect();
             }
         }
 
-        private void catchUp() {
+        private void sendUpdateIfBehind() {
             if (isBehind()) {
-                send(hasLeader.getAsBoolean());
+                sendUpdate(hasLeader.getAsBoolean());
             }
         }
 
         private synchronized boolean isBehind() {
-            var version = known.get();
-            return !hasFirstUpdate || version == null || version.serial != newest.serial;
+            var version = knownVersion.get();
+            return !hasFirstUpdate || version == null || version.serial != newestVersion.serial;
         }
 
-        private synchronized void send(boolean hasRaftLeader) {
+        private synchronized void sendUpdate(boolean hasRaftLeader) {
             if (!isAnnounced || isCallClosed || !call.isReady()) {
                 return;
             }
-            var now = newest;
-            call.onNext(now.updateFrom(known.get()).toBuilder()
-                    .setSentinelId(hasFirstUpdate ? "" : id)
+            var version = newestVersion;
+            call.onNext(version.updateFrom(knownVersion.get()).toBuilder()
+                    .setSentinelId(hasFirstUpdate ? "" : sentinelId)
                     .setHasLeader(hasRaftLeader)
                     .build());
-            known = new SoftReference<>(now);
+            knownVersion = new SoftReference<>(version);
             hasFirstUpdate = true;
         }
 
@@ -254,9 +254,9 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         }
 
         /// The last map names the sentinels that have taken over.
-        private synchronized void end() {
-            send(false);
-            if (remove()) {
+        private synchronized void disconnect() {
+            sendUpdate(false);
+            if (unregister()) {
                 call.onError(Status.UNAVAILABLE
                         .withDescription("this sentinel has left its group")
                         .asRuntimeException());
@@ -264,14 +264,14 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         }
 
         /// Ends the call, because the node has ended its side.
-        synchronized void complete() {
-            if (remove()) {
+        synchronized void completeCall() {
+            if (unregister()) {
                 call.onCompleted();
             }
         }
 
         /// Sends nothing any more. Returns false if that was so before.
-        synchronized boolean remove() {
+        synchronized boolean unregister() {
             boolean wasOpen = !isCallClosed;
             isCallClosed = true;
             watchers.remove(this);

@@ -18,43 +18,43 @@ import java.util.concurrent.Semaphore;
 /// node whether it has data, because it has no access to the network, so this is done before the proposal.
 final class NewNodeCheck {
     /// Long, because these may be the first calls of both processes. Shorter than a tool waits for a proposal.
-    private static final int ANSWER_MS_MAX = 15_000;
+    private static final int REPLY_TIMEOUT_MS = 15_000;
 
     private final RpcChannels channels;
 
     /// One permit for each node that is being asked, which takes a thread and a connection.
-    private final Semaphore requests = new Semaphore(StateLimits.PROCESS.nodesMax());
+    private final Semaphore requestPermits = new Semaphore(StateLimits.PROCESS.nodesMax());
 
     NewNodeCheck(RpcChannels channels) {
         this.channels = channels;
     }
 
     /// Why a proposal cannot be made; empty if it can.
-    Optional<String> refusal(Proposal proposal) {
+    Optional<String> refusalReason(Proposal proposal) {
         var nodes = new ArrayList<NodeEntry>();
         for (var shard : proposal.getCreate().getShardsList()) {
             nodes.add(shard.getMaster());
             nodes.addAll(shard.getReplicasList());
         }
-        if (!requests.tryAcquire(nodes.size())) {
+        if (!requestPermits.tryAcquire(nodes.size())) {
             return Optional.of("the heap of the sentinels is too small for so many nodes");
         }
         try {
-            return inspect(nodes);
+            return firstRefusalReason(nodes);
         } finally {
-            requests.release(nodes.size());
+            requestPermits.release(nodes.size());
         }
     }
 
     /// Why an empty node cannot join; empty if it can.
-    Optional<String> refusal(NodeEntry node) {
-        return inspect(node);
+    Optional<String> refusalReason(NodeEntry node) {
+        return checkNodeStatus(node);
     }
 
-    private Optional<String> inspect(List<NodeEntry> nodes) {
+    private Optional<String> firstRefusalReason(List<NodeEntry> nodes) {
         var answers = new ArrayList<CompletableFuture<Optional<String>>>();
         for (var node : nodes) {
-            answers.add(CompletableFuture.supplyAsync(() -> inspect(node), Thread::startVirtualThread));
+            answers.add(CompletableFuture.supplyAsync(() -> checkNodeStatus(node), Thread::startVirtualThread));
         }
         answers.forEach(CompletableFuture::join); // no request may outlive its permit
         return answers.stream()
@@ -63,17 +63,19 @@ final class NewNodeCheck {
                 .findFirst();
     }
 
-    private Optional<String> inspect(NodeEntry node) {
+    private Optional<String> checkNodeStatus(NodeEntry node) {
         String name = "node " + node.getHost() + ":" + node.getPort();
         try {
-            return fault(node, channels.clusterNode(node, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance()))
+            return statusProblem(
+                            node,
+                            channels.clusterNodeStub(node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance()))
                     .map(fault -> name + " " + fault);
         } catch (StatusRuntimeException unanswered) {
             return Optional.of(name + " does not answer: " + PeerErrors.describe(unanswered));
         }
     }
 
-    private static Optional<String> fault(NodeEntry node, StatusReply status) {
+    private static Optional<String> statusProblem(NodeEntry node, StatusReply status) {
         if (!status.getNodeId().equals(node.getId())) {
             return Optional.of("has the id " + status.getNodeId() + ", not " + node.getId());
         }

@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 /// on another host than the rest of the shard. The first node of a shard, by address, becomes its master, so the same
 /// nodes always result in the same cluster.
 final class NewShards {
-    private static final int NAMED_SHARDS_MAX = 10;
+    private static final int REPORTED_SHARDS_MAX = 10;
 
     private final NewClusterSize size;
     private final List<List<NodeEntry>> nodesOfShard;
@@ -37,40 +37,40 @@ final class NewShards {
                         nodesOfShard.get(node.getShard()).add(node);
                     }
                 });
-        for (int count = 1; count <= size.nodes(); count++) {
+        for (int count = 1; count <= size.nodesPerShard(); count++) {
             fill(count, free);
         }
     }
 
     /// Adds one of the free nodes to each shard that has fewer than `count` nodes.
-    private void fill(int count, List<NodeEntry> free) {
+    private void fill(int count, List<NodeEntry> freeNodes) {
         for (var nodes : nodesOfShard) {
-            if (nodes.size() < count && !free.isEmpty()) {
+            if (nodes.size() < count && !freeNodes.isEmpty()) {
                 var hosts = nodes.stream().map(NodeEntry::getHost).collect(Collectors.toSet());
-                var next = free.stream()
+                var next = freeNodes.stream()
                         .filter(node -> !hosts.contains(node.getHost()))
                         .findFirst()
-                        .orElse(free.getFirst());
-                free.remove(next);
+                        .orElse(freeNodes.getFirst());
+                freeNodes.remove(next);
                 nodes.add(next);
             }
         }
     }
 
     /// A description of the shards that need more nodes; empty if the cluster can be created.
-    String missing() {
+    String describeMissingNodes() {
         var lacking = IntStream.range(0, size.shards())
-                .filter(shard -> nodesOfShard.get(shard).size() < size.nodes())
+                .filter(shard -> nodesOfShard.get(shard).size() < size.nodesPerShard())
                 .mapToObj(shard -> "shard %d has %d of %d nodes"
-                        .formatted(shard, nodesOfShard.get(shard).size(), size.nodes()))
+                        .formatted(shard, nodesOfShard.get(shard).size(), size.nodesPerShard()))
                 .toList();
-        int named = Math.min(lacking.size(), NAMED_SHARDS_MAX);
+        int named = Math.min(lacking.size(), REPORTED_SHARDS_MAX);
         return String.join(", ", lacking.subList(0, named))
                 + (named < lacking.size() ? ", and " + (lacking.size() - named) + " more shards lack nodes" : "");
     }
 
     /// Each shard gets the same number of slots.
-    CreateCluster toCreate() {
+    CreateCluster toCreateRequest() {
         var slots = SlotRanges.splitEvenly(size.shards());
         var create = CreateCluster.newBuilder();
         for (int shard = 0; shard < size.shards(); shard++) {

@@ -30,21 +30,21 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
     private static final int CALL_BACK_MS_MAX = 2_000;
     private static final int CALL_BACKS_MAX = 16;
 
-    private final String id;
+    private final String sentinelId;
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Supplier<OpinionsReply> opinions;
     private final Supplier<List<NodeEntry>> newNodes;
-    private final Semaphore callBacks = new Semaphore(CALL_BACKS_MAX);
+    private final Semaphore callBackPermits = new Semaphore(CALL_BACKS_MAX);
 
     /// @param newNodes returns the nodes that are connected to this sentinel and are not in the cluster map
     public PeersService(
-            String id,
+            String sentinelId,
             ControlGroup group,
             RpcChannels channels,
             Supplier<OpinionsReply> opinions,
             Supplier<List<NodeEntry>> newNodes) {
-        this.id = id;
+        this.sentinelId = sentinelId;
         this.group = group;
         this.channels = channels;
         this.opinions = opinions;
@@ -55,18 +55,18 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
     @Override
     public void group(GroupRequest request, StreamObserver<GroupReply> replies) {
         if (!group.isStarted() && group.directory().hasData()) {
-            replies.onError(starting());
+            replies.onError(stillStartingError());
             return;
         }
-        var failure = request.hasCallBack() ? callBack(request.getCallBack()) : "";
-        replies.onNext(GroupView.of(id, group).reply().toBuilder()
+        var failure = request.hasCallBack() ? callBackFailure(request.getCallBack()) : "";
+        replies.onNext(GroupView.of(sentinelId, group).reply().toBuilder()
                 .setCallBackFailure(failure)
                 .build());
         replies.onCompleted();
     }
 
-    private String callBack(GroupPeer caller) {
-        if (!callBacks.tryAcquire()) {
+    private String callBackFailure(GroupPeer caller) {
+        if (!callBackPermits.tryAcquire()) {
             return "too many sentinels are joining at once";
         }
         try {
@@ -76,22 +76,22 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
         } catch (StatusRuntimeException unanswered) {
             return PeerErrors.describe(unanswered);
         } finally {
-            callBacks.release();
+            callBackPermits.release();
         }
     }
 
-    private static StatusRuntimeException starting() {
+    private static StatusRuntimeException stillStartingError() {
         return Status.UNAVAILABLE.withDescription("this sentinel is starting").asRuntimeException();
     }
 
     @Override
     public void location(LocationRequest request, StreamObserver<LocationReply> replies) {
         if (!group.isStarted()) {
-            replies.onError(starting());
+            replies.onError(stillStartingError());
             return;
         }
-        if (StateLimits.invalidField(request).isEmpty()) {
-            group.moved(Peer.of(request.getSelf()));
+        if (StateLimits.describeInvalidField(request).isEmpty()) {
+            group.updatePeerAddress(Peer.of(request.getSelf()));
         }
         replies.onNext(
                 LocationReply.newBuilder().setSelf(group.selfAsPeer().toWire()).build());

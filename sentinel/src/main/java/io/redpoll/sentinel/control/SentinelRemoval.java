@@ -19,31 +19,31 @@ import java.util.stream.Collectors;
 /// Otherwise the group would keep its majority only as long as the machines of the former nodes are running.
 public final class SentinelRemoval implements StateListener {
     private final ControlGroup group;
-    private final String self;
+    private final String selfId;
     private final Events events;
-    private final CoalescedTask removal = new CoalescedTask("surplus sentinels", this::remove);
+    private final CoalescedTask removalTask = new CoalescedTask("surplus sentinels", this::removeSurplusSentinels);
 
-    /// @param self the id of this sentinel
-    public SentinelRemoval(ControlGroup group, String self, Events events) {
+    /// @param selfId the id of this sentinel
+    public SentinelRemoval(ControlGroup group, String selfId, Events events) {
         this.group = group;
-        this.self = self;
+        this.selfId = selfId;
         this.events = events;
     }
 
     @Override
-    public void applied(ControlState before, ControlState after, ControlEntry entry) {
-        if (isFirstOf(kept(after.map()))) {
-            removal.request();
+    public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
+        if (isSelfFirstOf(sentinelsToKeep(after.map()))) {
+            removalTask.requestRun();
         }
     }
 
-    private boolean isFirstOf(List<SentinelEntry> kept) {
-        return !kept.isEmpty() && kept.getFirst().getId().equals(self);
+    private boolean isSelfFirstOf(List<SentinelEntry> kept) {
+        return !kept.isEmpty() && kept.getFirst().getId().equals(selfId);
     }
 
     /// The sentinels to keep. The first one removes the others. Empty if there is nothing to remove.
-    static List<SentinelEntry> kept(ClusterMap map) {
-        if (!hasFormer(map)) {
+    static List<SentinelEntry> sentinelsToKeep(ClusterMap map) {
+        if (!hasSentinelOfFormerNode(map)) {
             return List.of();
         }
         var up = map.getNodesList().stream()
@@ -60,22 +60,22 @@ public final class SentinelRemoval implements StateListener {
 
     /// Whether the map has an embedded sentinel whose node has left the cluster. Always false if the map also has
     /// standalone sentinels, because `cluster-cli sentinels` is then changing the group.
-    private static boolean hasFormer(ClusterMap map) {
+    private static boolean hasSentinelOfFormerNode(ClusterMap map) {
         return map.getSentinelsList().stream().allMatch(SentinelEntry::getInNode)
                 && map.getSentinelsList().stream()
                         .anyMatch(sentinel -> map.getNodesList().stream()
                                 .noneMatch(node -> node.getId().equals(sentinel.getId())));
     }
 
-    private void remove() {
+    private void removeSurplusSentinels() {
         try {
             // A new member replays old maps. catchUp() would apply an entry, and so start another removal.
             group.catchUpForClient();
-            var kept = kept(group.state().map());
-            if (!isFirstOf(kept)) {
+            var kept = sentinelsToKeep(group.state().map());
+            if (!isSelfFirstOf(kept)) {
                 return;
             }
-            group.keepOnly(kept.stream()
+            group.keepOnlyMembers(kept.stream()
                     .map(sentinel -> new HostAndPort(sentinel.getHost(), sentinel.getPort()))
                     .toList());
             for (var sentinel : group.state().sentinels()) {
@@ -84,7 +84,7 @@ public final class SentinelRemoval implements StateListener {
                 }
             }
         } catch (IOException notNow) {
-            events.notice("cannot remove the sentinels of former nodes, retrying when the cluster map changes: "
+            events.logNotice("cannot remove the sentinels of former nodes, retrying when the cluster map changes: "
                     + notNow.getMessage());
         }
     }

@@ -33,10 +33,10 @@ final class UnknownNodes implements StateListener {
     private final Events events;
 
     /// The nodes that announced themselves, by connection.
-    private final Map<Object, NodeEntry> announced = new ConcurrentHashMap<>();
+    private final Map<Object, NodeEntry> nodesByConnection = new ConcurrentHashMap<>();
 
     private final AtomicBoolean isAdmitting = new AtomicBoolean();
-    private volatile boolean hasChanged;
+    private volatile boolean needsRecheck;
     private volatile String lastWarning = "";
 
     UnknownNodes(ControlGroup group, NewNodeCheck newNodeCheck, Events events) {
@@ -46,36 +46,36 @@ final class UnknownNodes implements StateListener {
     }
 
     /// Whether a node takes so little heap that it may be kept for each call.
-    static boolean isSmall(NodeEntry node) {
+    static boolean isWithinSizeLimit(NodeEntry node) {
         return ParsedSize.of(node) <= NODE_BYTES_MAX;
     }
 
-    void announced(Object connection, NodeEntry node) {
-        announced.put(connection, node);
+    void onAnnouncement(Object connection, NodeEntry node) {
+        nodesByConnection.put(connection, node);
         if (mayJoin(group.state(), node)) {
-            admitSoon(group.state());
+            scheduleAdmission(group.state());
         }
     }
 
     /// All connected nodes, as they announced themselves.
-    List<NodeEntry> announced() {
-        return List.copyOf(announced.values());
+    List<NodeEntry> connectedNodes() {
+        return List.copyOf(nodesByConnection.values());
     }
 
-    void gone(Object connection) {
-        announced.remove(connection);
+    void onDisconnect(Object connection) {
+        nodesByConnection.remove(connection);
     }
 
     @Override
-    public void applied(ControlState before, ControlState after, ControlEntry entry) {
+    public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
         if (before.map().getVersion() != after.map().getVersion()) {
-            admitSoon(after);
+            scheduleAdmission(after);
         }
     }
 
-    private void admitSoon(ControlState state) {
-        hasChanged = true;
-        boolean anyToAdmit = announced.values().stream().anyMatch(node -> mayJoin(state, node));
+    private void scheduleAdmission(ControlState state) {
+        needsRecheck = true;
+        boolean anyToAdmit = nodesByConnection.values().stream().anyMatch(node -> mayJoin(state, node));
         if (anyToAdmit && isAdmitting.compareAndSet(false, true)) {
             Thread.ofVirtual().name("unknown nodes").start(this::admitUntilDone);
         }
@@ -86,8 +86,8 @@ final class UnknownNodes implements StateListener {
         try {
             boolean isDone = false;
             while (!isDone) {
-                hasChanged = false;
-                isDone = admitAll();
+                needsRecheck = false;
+                isDone = tryAdmitAll();
                 if (!isDone) {
                     Thread.sleep(RETRY_MS);
                 }
@@ -97,26 +97,26 @@ final class UnknownNodes implements StateListener {
         } finally {
             isAdmitting.set(false);
         }
-        if (hasChanged) {
-            admitSoon(group.state());
+        if (needsRecheck) {
+            scheduleAdmission(group.state());
         }
     }
 
-    private boolean admitAll() {
+    private boolean tryAdmitAll() {
         boolean isDone = true;
-        for (var node : announced.values()) {
+        for (var node : nodesByConnection.values()) {
             if (mayJoin(group.state(), node)) {
-                isDone &= admit(node);
+                isDone &= tryAdmit(node);
             }
         }
         return isDone;
     }
 
     /// The connected nodes that are not in the cluster map. May briefly include nodes that have already stopped.
-    List<NodeEntry> outsideMap() {
+    List<NodeEntry> nodesOutsideMap() {
         var state = group.state();
         var byId = new HashMap<String, NodeEntry>(); // a set of entries would be slow for equal hash codes
-        for (var node : announced.values()) {
+        for (var node : nodesByConnection.values()) {
             if (state.node(node.getId()).isEmpty()) {
                 byId.put(node.getId(), node);
             }
@@ -145,14 +145,14 @@ final class UnknownNodes implements StateListener {
     }
 
     /// @return false if the proposal must be repeated later
-    private boolean admit(NodeEntry node) {
+    private boolean tryAdmit(NodeEntry node) {
         boolean isReturning = isReplaced(group.state(), node);
-        var refusal = isReturning ? "" : newNodeCheck.refusal(node).orElse("");
+        var refusal = isReturning ? "" : newNodeCheck.refusalReason(node).orElse("");
         if (refusal.isEmpty()) {
             try {
                 var outcome = group.propose(ControlEntry.newBuilder().setAdmit(node));
                 if (outcome.getAccepted()) {
-                    events.notice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
+                    events.logNotice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
                             + (isReturning
                                     ? " has come back and is a replica of its shard again"
                                     : " is new and joins the cluster"));
@@ -165,7 +165,7 @@ final class UnknownNodes implements StateListener {
         }
         if (!refusal.equals(lastWarning)) {
             lastWarning = refusal;
-            events.notice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
+            events.logNotice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
                     + " cannot join the cluster yet: " + refusal);
         }
         return false;

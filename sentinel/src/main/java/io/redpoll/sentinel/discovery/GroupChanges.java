@@ -24,7 +24,7 @@ import java.util.function.Supplier;
 ///
 /// @param self returns the entry of this sentinel
 record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannels channels, Events events) {
-    private static final long ENTRY_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long JOIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
     private static final long RETRY_MS = 50;
 
     /// Enters the group of a leader. If that fails half-way, this sentinel founds a group of one.
@@ -32,34 +32,36 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     /// @param isReturning whether that group has removed it. It then brings no masters along, because the group may
     ///     have removed them, too
     /// @throws IOException if this sentinel has stayed in its group
-    void moveTo(GroupView leader, boolean isReturning) throws IOException, InterruptedException {
-        requireReachableFrom(leader.self().member());
+    void moveToGroupOf(GroupView leader, boolean isReturning) throws IOException, InterruptedException {
+        requireReachableFrom(leader.self().address());
         group.changeGroup(() -> {
-            var masters = ownMasters();
+            var masters = monitoredMasterEntries();
             if (!isReturning) {
                 for (var entry : masters) {
-                    group.commitIn(leader.self(), entry.toBuilder());
+                    group.commitInOtherGroup(leader.self(), entry.toBuilder());
                 }
             }
-            group.startOutside(self.get().getId(), leader.peers());
+            group.startAsNonMember(self.get().getId(), leader.peers());
             try {
-                enter(leader.peers());
+                enterGroup(leader.peers());
             } catch (IOException | RuntimeException failed) {
-                events.notice("Cannot enter the group of " + leader.self().member() + ", starting a group of one: "
+                events.logNotice("Cannot enter the group of " + leader.self().address() + ", starting a group of one: "
                         + failed.getMessage());
-                found(masters);
+                createGroupWith(masters);
             }
         });
-        events.notice("Joined the group of " + group.members().size() + " sentinels: " + group.members());
+        events.logNotice(
+                "Joined the group of " + group.memberAddresses().size() + " sentinels: " + group.memberAddresses());
     }
 
     private void requireReachableFrom(HostAndPort leader) throws IOException {
         var request = GroupRequest.newBuilder().setCallBack(group.selfAsPeer().toWire());
         try {
-            var failure = channels.askForGroup(leader.host(), leader.port(), request.build(), 2 * Survey.ANSWER_MS_MAX)
+            var failure = channels.askForGroup(
+                            leader.host(), leader.port(), request.build(), 2 * Survey.REPLY_TIMEOUT_MS)
                     .getCallBackFailure();
             if (!failure.isEmpty()) {
-                throw new IOException("it cannot connect to this sentinel at " + group.self()
+                throw new IOException("it cannot connect to this sentinel at " + group.selfAddress()
                         + " (sentinel announce-ip and announce-port): " + failure);
             }
         } catch (StatusRuntimeException unanswered) {
@@ -67,27 +69,27 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         }
     }
 
-    private List<ControlEntry> ownMasters() {
+    private List<ControlEntry> monitoredMasterEntries() {
         return group.state().mergeEntries();
     }
 
     /// Retries, because the group accepts one sentinel at a time.
-    private void enter(List<Peer> firstKnown) throws IOException, InterruptedException {
+    private void enterGroup(List<Peer> firstKnown) throws IOException, InterruptedException {
         long beganNs = System.nanoTime();
         var known = firstKnown;
         while (true) {
-            var survey = Survey.ofMembers(known, group.selfAsPeer(), channels);
+            var survey = Survey.askMembers(known, group.selfAsPeer(), channels);
             var asked = known;
             var member = survey.answers().stream()
-                    .filter(answer -> asked.stream().anyMatch(answer::is))
-                    .max(Comparator.comparing(GroupView::leads))
+                    .filter(answer -> asked.stream().anyMatch(answer::isFrom))
+                    .max(Comparator.comparing(GroupView::isLeader))
                     .orElseThrow(() -> new IOException("its members have left it, or do not answer"));
             known = member.peers().isEmpty() ? known : member.peers();
             try {
-                enterThrough(member, survey);
+                enterThroughLeader(member, survey);
                 return;
             } catch (IOException notYet) {
-                if (System.nanoTime() - beganNs > ENTRY_NS_MAX) {
+                if (System.nanoTime() - beganNs > JOIN_TIMEOUT_NS) {
                     throw notYet;
                 }
                 Thread.sleep(RETRY_MS);
@@ -95,19 +97,19 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
         }
     }
 
-    private void enterThrough(GroupView leader, Survey survey) throws IOException {
-        if (!leader.leads()) {
+    private void enterThroughLeader(GroupView leader, Survey survey) throws IOException {
+        if (!leader.isLeader()) {
             throw new IOException("it has no leader");
         }
         var own = group.selfAsPeer();
-        leader.peers().stream().filter(peer -> !peer.id().equals(own.id())).forEach(group::moved);
-        if (!leader.lists(own)) {
+        leader.peers().stream().filter(peer -> !peer.id().equals(own.id())).forEach(group::updatePeerAddress);
+        if (!leader.hasMember(own)) {
             var next = new ArrayList<>(leader.peers());
-            next.removeAll(replaced(leader, survey));
+            next.removeAll(membersToReplace(leader, survey));
             next.add(own);
             group.changeMembers(leader.peers(), next);
         }
-        join();
+        commitJoinEntry();
         if (group.isUnknownToLeader()) {
             throw new IOException("its log does not list this sentinel");
         }
@@ -115,67 +117,67 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
 
     /// The members whose place this sentinel takes: those with its address or id, or else one that is down. Otherwise
     /// a group would lose its majority when its machines are replaced one after the other.
-    private List<Peer> replaced(GroupView leader, Survey survey) {
+    private List<Peer> membersToReplace(GroupView leader, Survey survey) {
         var own = GroupView.of(self.get().getId(), group);
         var silent = leader.peers().stream()
                 .filter(peer -> !survey.hasAnswered(peer))
                 .toList();
-        var former = silent.stream().filter(own::replaces).toList();
+        var former = silent.stream().filter(own::isReplacementOf).toList();
         if (!former.isEmpty() || leader.reply().getHasCluster()) {
             return former;
         }
         return silent.stream()
-                .filter(peer -> survey.failures().containsKey(peer.member()))
+                .filter(peer -> survey.failures().containsKey(peer.address()))
                 .limit(1)
                 .toList();
     }
 
     /// Founds a group of one that has the masters of the present group.
     void startGroupOfOne() throws IOException, InterruptedException {
-        group.changeGroup(() -> found(ownMasters()));
+        group.changeGroup(() -> createGroupWith(monitoredMasterEntries()));
     }
 
-    private void found(List<ControlEntry> masters) throws IOException {
+    private void createGroupWith(List<ControlEntry> masters) throws IOException {
         group.startAlone(self.get().getId());
         for (var entry : masters) {
             var outcome = group.commit(entry.toBuilder());
             if (!outcome.getAccepted()) {
-                events.warn(entry.getMerge().getMonitoredCount() + " masters are no longer monitored: "
+                events.logWarning(entry.getMerge().getMonitoredCount() + " masters are no longer monitored: "
                         + outcome.getReason());
             }
         }
-        join();
+        commitJoinEntry();
     }
 
-    private void join() throws IOException {
+    private void commitJoinEntry() throws IOException {
         group.commit(ControlEntry.newBuilder().setJoin(self.get()));
         group.catchUp();
     }
 
     /// Removes the sentinels that are not members from the state.
-    void removeFormerEntries() throws IOException {
+    void removeNonMemberEntries() throws IOException {
         var sentinels = group.state().sentinels(); // first, because a sentinel becomes a member before it gets an entry
         var members = group.agreedPeers();
         for (var sentinel : sentinels) {
             var address = new HostAndPort(sentinel.getHost(), sentinel.getPort());
             if (members.stream()
                     .noneMatch(peer ->
-                            peer.belongsTo(sentinel.getId()) || peer.member().equals(address))) {
+                            peer.belongsTo(sentinel.getId()) || peer.address().equals(address))) {
                 group.propose(ControlEntry.newBuilder().setPart(sentinel.getId()));
             }
         }
     }
 
     /// Removes the members that do not answer. If they are too many for that, this sentinel founds a group of one.
-    void forgetSilentMembers() throws IOException, InterruptedException {
+    void removeUnreachableMembers() throws IOException, InterruptedException {
         var own = group.selfAsPeer();
         var members = group.agreedPeers();
-        var survey = Survey.ofMembers(members, own, channels);
+        var survey = Survey.askMembers(members, own, channels);
         var running = members.stream()
                 .filter(peer -> peer.equals(own) || survey.hasAnswered(peer))
                 .toList();
         if (!running.contains(own) || 2 * running.size() <= members.size()) {
-            events.notice(
+            events.logNotice(
                     "Only " + running.size() + " of " + members.size() + " sentinels answer, starting a new group");
             startGroupOfOne();
             return;
@@ -184,7 +186,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
             removeAllExcept(running, members);
         }
         group.catchUpForClient();
-        removeFormerEntries();
+        removeNonMemberEntries();
     }
 
     /// The first attempt fails if the leader is among the removed members and its successor is not elected in time, or

@@ -11,12 +11,12 @@ import java.util.Optional;
 /// group with a leader; then the larger one; then the one with the lowest Raft id. A group counts only by the reply of
 /// its leader, because other members may know outdated members.
 ///
-/// @param own the view of this sentinel
+/// @param ownView the view of this sentinel
 /// @param answers the views of all sentinels that have answered. If there is no leader, all members have been asked
-record GroupChoice(GroupView own, List<GroupView> answers) {
+record GroupChoice(GroupView ownView, List<GroupView> answers) {
     private static final Comparator<GroupView> BY_RANK = Comparator.<GroupView, Boolean>comparing(
                     view -> view.reply().getHasCluster())
-            .thenComparingInt(GroupView::size)
+            .thenComparingInt(GroupView::memberCount)
             .thenComparing(GroupChoice::lowestId, Comparator.reverseOrder());
 
     private static String lowestId(GroupView view) {
@@ -30,32 +30,33 @@ record GroupChoice(GroupView own, List<GroupView> answers) {
     ///
     /// @param others the answers of sentinels in other groups that monitor a common master
     /// @param isElectionOverdue whether this sentinel has had no leader for longer than an election takes
-    Optional<GroupView> winner(List<GroupView> others, boolean isElectionOverdue) {
+    Optional<GroupView> groupToJoin(List<GroupView> others, boolean isElectionOverdue) {
         return others.stream()
-                .filter(other -> other.leads() && !own.reply().getHasCluster())
-                .filter(other -> own.reply().hasLeader() ? outranks(other) : succeeds(other, isElectionOverdue))
+                .filter(other -> other.isLeader() && !ownView.reply().getHasCluster())
+                .filter(other ->
+                        ownView.reply().hasLeader() ? isOutrankedBy(other) : shouldLeaveFor(other, isElectionOverdue))
                 .max(BY_RANK);
     }
 
     /// A leader that has a member in common with this group is a former leader that has not stepped down yet.
-    private boolean outranks(GroupView other) {
-        return BY_RANK.compare(other, own) > 0 && own.peers().stream().noneMatch(other::lists);
+    private boolean isOutrankedBy(GroupView other) {
+        return BY_RANK.compare(other, ownView) > 0 && ownView.peers().stream().noneMatch(other::hasMember);
     }
 
     /// Whether a sentinel without a leader gives up its group. The group may work on the other side of a network
     /// partition. So, as for a failover in Redis, it takes a majority of all sentinels that are known.
-    private boolean succeeds(GroupView other, boolean isElectionOverdue) {
-        var remaining = own.peers().stream()
-                .filter(member -> answers.stream().anyMatch(answer -> answer.is(member))
-                        || answers.stream().noneMatch(answer -> answer.replaces(member)))
+    private boolean shouldLeaveFor(GroupView other, boolean isElectionOverdue) {
+        var remaining = ownView.peers().stream()
+                .filter(member -> answers.stream().anyMatch(answer -> answer.isFrom(member))
+                        || answers.stream().noneMatch(answer -> answer.isReplacementOf(member)))
                 .toList();
-        boolean wasRemoved = own.peers().stream().anyMatch(other::lists);
-        if (wasRemoved || 2 * remaining.size() <= own.size()) {
+        boolean wasRemoved = ownView.peers().stream().anyMatch(other::hasMember);
+        if (wasRemoved || 2 * remaining.size() <= ownView.memberCount()) {
             return true;
         }
         long running = remaining.stream()
-                .filter(member -> own.is(member) || answers.stream().anyMatch(answer -> answer.is(member)))
+                .filter(member -> ownView.isFrom(member) || answers.stream().anyMatch(answer -> answer.isFrom(member)))
                 .count();
-        return isElectionOverdue && 2 * (other.size() + running) > other.size() + remaining.size();
+        return isElectionOverdue && 2 * (other.memberCount() + running) > other.memberCount() + remaining.size();
     }
 }

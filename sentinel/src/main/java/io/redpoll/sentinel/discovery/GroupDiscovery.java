@@ -30,13 +30,14 @@ import java.util.stream.Collectors;
 /// login, and only if it monitors one of our masters or has removed us from its group. Safe for use by any thread.
 public final class GroupDiscovery implements AutoCloseable {
     /// How long a group of one listens for others before it changes a master or its replicas.
-    private static final long LISTENING_NS = TimeUnit.MILLISECONDS.toNanos(HelloChannels.PERIOD_MS * 3 / 2);
+    private static final long DISCOVERY_WAIT_NS =
+            TimeUnit.MILLISECONDS.toNanos(HelloChannels.PUBLISH_PERIOD_MS * 3 / 2);
 
     /// How often sentinels are asked that send no hello messages.
     private static final long SURVEY_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// After this many election timeouts without a leader, the group has probably lost its majority.
-    private static final int ELECTIONS_MAX = 3;
+    private static final int ELECTION_TIMEOUTS_MAX = 3;
 
     /// The pause between two attempts to recover from a failed move. Each uses up one of the limited changes.
     private static final long RECOVERY_PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
@@ -44,17 +45,17 @@ public final class GroupDiscovery implements AutoCloseable {
     private static final int WARNINGS_MAX = 64;
     private static final int WARNING_LENGTH_MAX = 1 << 10;
 
-    private final String id;
-    private final boolean isDiscovered;
+    private final String sentinelId;
+    private final boolean isFormedByDiscovery;
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Events events;
-    private final List<HostAndPort> configured;
-    private final HelloChannels hellos;
-    private final GroupChanges changes;
+    private final List<HostAndPort> configuredPeers;
+    private final HelloChannels helloChannels;
+    private final GroupChanges groupChanges;
 
     /// The last answers of sentinels in other groups that monitor a common master.
-    private volatile List<GroupView> others = List.of();
+    private volatile List<GroupView> otherGroupViews = List.of();
 
     /// The masters whose other sentinels have had time to announce themselves.
     private volatile Set<String> discoveredMasters = Set.of();
@@ -65,10 +66,10 @@ public final class GroupDiscovery implements AutoCloseable {
     private final Map<String, Long> listeningSinceNs = new HashMap<>();
 
     @GuardedBy("this")
-    private final Set<String> warnings = new HashSet<>();
+    private final Set<String> loggedWarnings = new HashSet<>();
 
     @GuardedBy("this")
-    private long ledAtNs = System.nanoTime();
+    private long leaderSeenAtNs = System.nanoTime();
 
     @GuardedBy("this")
     private long surveyedAtNs = System.nanoTime() - SURVEY_PERIOD_NS;
@@ -77,140 +78,149 @@ public final class GroupDiscovery implements AutoCloseable {
     private long recoveredAtNs = System.nanoTime() - RECOVERY_PERIOD_NS;
 
     /// Used only during a survey, which holds the lock.
-    private final SurveyOrder order = new SurveyOrder();
+    private final SurveyOrder surveyOrder = new SurveyOrder();
 
     /// @param self returns the entry of this sentinel
-    /// @param isDiscovered whether the group has no configured members, and so is not meant for a cluster
-    /// @param configured the addresses of `known-sentinel` lines
+    /// @param isFormedByDiscovery whether the group has no configured members, and so is not meant for a cluster
+    /// @param configuredPeers the addresses of `known-sentinel` lines
     /// @param tls the TLS context for connections to nodes
     public GroupDiscovery(
             Supplier<SentinelEntry> self,
-            boolean isDiscovered,
-            List<HostAndPort> configured,
+            boolean isFormedByDiscovery,
+            List<HostAndPort> configuredPeers,
             ControlGroup group,
             RpcChannels channels,
             TlsContext tls,
             Events events) {
-        this.id = self.get().getId();
-        this.isDiscovered = isDiscovered;
-        this.configured = List.copyOf(configured);
+        this.sentinelId = self.get().getId();
+        this.isFormedByDiscovery = isFormedByDiscovery;
+        this.configuredPeers = List.copyOf(configuredPeers);
         this.group = group;
         this.channels = channels;
         this.events = events;
-        hellos = new HelloChannels(id, group, channels, tls, events);
-        changes = new GroupChanges(self, group, channels, events);
+        helloChannels = new HelloChannels(sentinelId, group, channels, tls, events);
+        groupChanges = new GroupChanges(self, group, channels, events);
     }
 
     /// Asks the sentinels that were heard of since the last call, and moves to a better group. May take seconds.
     public synchronized void run() throws InterruptedException {
         recoverFromFailedMove();
         long beganNs = System.nanoTime();
-        var masters = group.state().shards().stream().filter(Shard::plain).toList();
-        hellos.follow(masters);
-        if (masters.isEmpty() || group.leader().isPresent()) {
-            ledAtNs = beganNs;
+        var masters =
+                group.state().shards().stream().filter(Shard::isStandalone).toList();
+        helloChannels.updateConnections(masters);
+        if (masters.isEmpty() || group.leaderAddress().isPresent()) {
+            leaderSeenAtNs = beganNs;
         }
         var members = group.agreedPeers();
-        var senders = hellos.takeSenders().stream()
+        var senders = helloChannels.takeSenders().stream()
                 .filter(sender -> !members.contains(sender) && !sender.equals(group.selfAsPeer()))
-                .map(Peer::member)
+                .map(Peer::address)
                 .toList();
-        boolean mayBeRemoved = isDiscovered && group.leader().isEmpty();
+        boolean mayBeRemoved = isFormedByDiscovery && group.leaderAddress().isEmpty();
         if (masters.isEmpty() && !mayBeRemoved) {
-            others = List.of();
+            otherGroupViews = List.of();
         } else if (!senders.isEmpty() || beganNs - surveyedAtNs >= SURVEY_PERIOD_NS) {
             surveyedAtNs = beganNs;
-            choose(survey(senders), beganNs - ledAtNs);
+            moveToBetterGroupIfAny(surveySentinels(senders), beganNs - leaderSeenAtNs);
         }
-        noteListening(masters, beganNs);
+        updateDiscoveredMasters(masters, beganNs);
     }
 
     /// The state from before the move is still shown, so the new group gets all its masters.
     private synchronized void recoverFromFailedMove() throws InterruptedException {
         if (group.isBetweenGroups() && System.nanoTime() - recoveredAtNs >= RECOVERY_PERIOD_NS) {
             try {
-                changes.startGroupOfOne();
+                groupChanges.startGroupOfOne();
             } catch (IOException failed) {
-                warn("Cannot start a group of one: " + failed.getMessage());
+                warnOnce("Cannot start a group of one: " + failed.getMessage());
             }
             recoveredAtNs = System.nanoTime();
         }
     }
 
-    private synchronized void choose(List<GroupView> answers, long leaderlessNs) throws InterruptedException {
+    private synchronized void moveToBetterGroupIfAny(List<GroupView> answers, long leaderlessNs)
+            throws InterruptedException {
         var state = group.state();
-        var own = GroupView.of(id, group);
+        var own = GroupView.of(sentinelId, group);
         var twin = answers.stream()
-                .filter(answer -> answer.sentinelId().equals(id) && !answer.is(own.self()))
+                .filter(answer -> answer.sentinelId().equals(sentinelId) && !answer.isFrom(own.self()))
                 .findAny();
-        twin.ifPresent(answer -> warn("The sentinel at " + answer.self().member()
+        twin.ifPresent(answer -> warnOnce("The sentinel at " + answer.self().address()
                 + " has the same id as this one. Remove sentinel myid and the data directory of one of them"));
-        others = answers.stream()
-                .filter(answer -> !answer.sentinelId().equals(id) && answer.size() > 0 && !answer.lists(own.self()))
+        otherGroupViews = answers.stream()
+                .filter(answer -> !answer.sentinelId().equals(sentinelId)
+                        && answer.memberCount() > 0
+                        && !answer.hasMember(own.self()))
                 .filter(answer -> state.monitorsAnyOf(answer.reply().getMonitoredList())
-                        || (isDiscovered && isOfOwnGroup(answer)))
+                        || (isFormedByDiscovery && isOfOwnGroup(answer)))
                 .filter(answer -> !(state.hasCluster() && answer.reply().getHasCluster()))
-                .sorted(Comparator.comparing(GroupView::leads)
-                        .thenComparingInt(GroupView::size)
+                .sorted(Comparator.comparing(GroupView::isLeader)
+                        .thenComparingInt(GroupView::memberCount)
                         .reversed())
                 .limit(SenderSample.SENDERS_MAX)
                 .toList();
         long electionWaitNs = TimeUnit.MILLISECONDS.toNanos(
-                (long) ELECTIONS_MAX * group.timing().electionMsMax());
-        var winner = new GroupChoice(own, answers).winner(others, leaderlessNs > electionWaitNs);
+                (long) ELECTION_TIMEOUTS_MAX * group.timing().electionMsMax());
+        var winner = new GroupChoice(own, answers).groupToJoin(otherGroupViews, leaderlessNs > electionWaitNs);
         if (winner.isPresent() && twin.isEmpty()) {
-            moveTo(winner.get());
+            moveToGroupOf(winner.get());
         }
     }
 
     private boolean isOfOwnGroup(GroupView answer) {
-        return group.peers().stream().anyMatch(answer::lists);
+        return group.peers().stream().anyMatch(answer::hasMember);
     }
 
     /// Returns the answers of the sentinels that are outside the group or have moved, and of their leaders. If there is
     /// no leader here, the members are asked, too.
-    private synchronized List<GroupView> survey(List<HostAndPort> senders) throws InterruptedException {
+    private synchronized List<GroupView> surveySentinels(List<HostAndPort> senders) throws InterruptedException {
         var members = group.agreedPeers();
         var required = new HashSet<HostAndPort>();
-        var unheard = new ArrayList<>(configured);
-        if (group.leader().isPresent()) {
-            unheard.removeAll(group.members());
+        var unheard = new ArrayList<>(configuredPeers);
+        if (group.leaderAddress().isPresent()) {
+            unheard.removeAll(group.memberAddresses());
         } else {
-            required.addAll(group.members());
+            required.addAll(group.memberAddresses());
         }
-        others.forEach(other -> required.add(other.self().member()));
-        required.remove(group.self());
-        var candidates = order.of(senders, unheard).stream()
-                .filter(address -> !required.contains(address) && !address.equals(group.self()))
+        otherGroupViews.forEach(other -> required.add(other.self().address()));
+        required.remove(group.selfAddress());
+        var candidates = surveyOrder.of(senders, unheard).stream()
+                .filter(address -> !required.contains(address) && !address.equals(group.selfAddress()))
                 .toList();
         var asked = new HashSet<>(required);
         var survey = Survey.of(required, candidates, group.state(), channels, address -> {
             asked.add(address);
-            order.noteAsked(address);
+            surveyOrder.recordRequest(address);
         });
         survey.failures().forEach((address, failure) -> {
             // A sentinel that is starting replies with UNAVAILABLE itself, without a cause.
             boolean isUnreachable =
                     failure.getCause() != null || failure.getStatus().getCode() != Status.Code.UNAVAILABLE;
             if (PeerErrors.isMisconfigured(failure) || (isUnreachable && senders.contains(address))) {
-                warn("Cannot connect to the sentinel at " + address + ": " + PeerErrors.describe(failure));
+                warnOnce("Cannot connect to the sentinel at " + address + ": " + PeerErrors.describe(failure));
             }
         });
         var leaders = survey.answers().stream()
-                .filter(answer -> answer.reply().hasLeader() && !answer.lists(group.selfAsPeer()))
-                .map(answer -> Peer.of(answer.reply().getLeader()).member())
-                .filter(leader -> !asked.contains(leader) && !leader.equals(group.self()))
+                .filter(answer -> answer.reply().hasLeader() && !answer.hasMember(group.selfAsPeer()))
+                .map(answer -> Peer.of(answer.reply().getLeader()).address())
+                .filter(leader -> !asked.contains(leader) && !leader.equals(group.selfAddress()))
                 .toList();
         var answers = new ArrayList<>(survey.answers());
-        answers.addAll(Survey.of(List.of(), order.of(leaders, List.of()), group.state(), channels, order::noteAsked)
+        answers.addAll(Survey.of(
+                        List.of(),
+                        surveyOrder.of(leaders, List.of()),
+                        group.state(),
+                        channels,
+                        surveyOrder::recordRequest)
                 .answers());
         answers.stream()
-                .filter(answer -> members.stream().anyMatch(answer::is))
-                .forEach(answer -> group.moved(answer.self()));
+                .filter(answer -> members.stream().anyMatch(answer::isFrom))
+                .forEach(answer -> group.updatePeerAddress(answer.self()));
         return answers;
     }
 
-    private synchronized void noteListening(List<Shard> masters, long surveyedNs) {
+    private synchronized void updateDiscoveredMasters(List<Shard> masters, long surveyedNs) {
         var answering = masters.stream()
                 .filter(shard -> !shard.master().getId().isEmpty())
                 .map(Shard::name)
@@ -218,31 +228,31 @@ public final class GroupDiscovery implements AutoCloseable {
         listeningSinceNs.keySet().retainAll(answering);
         var done = new HashSet<String>();
         for (var name : answering) {
-            if (surveyedNs - listeningSinceNs.computeIfAbsent(name, _ -> surveyedNs) >= LISTENING_NS) {
+            if (surveyedNs - listeningSinceNs.computeIfAbsent(name, _ -> surveyedNs) >= DISCOVERY_WAIT_NS) {
                 done.add(name);
             }
         }
         discoveredMasters = done;
     }
 
-    private synchronized void moveTo(GroupView leader) throws InterruptedException {
+    private synchronized void moveToGroupOf(GroupView leader) throws InterruptedException {
         try {
-            changes.moveTo(leader, isOfOwnGroup(leader));
-            others = List.of();
-            ledAtNs = System.nanoTime();
-            changes.removeFormerEntries();
+            groupChanges.moveToGroupOf(leader, isOfOwnGroup(leader));
+            otherGroupViews = List.of();
+            leaderSeenAtNs = System.nanoTime();
+            groupChanges.removeNonMemberEntries();
             lastWarning = "";
         } catch (IOException failed) {
-            warn("Cannot join the sentinel at " + leader.self().member() + ": " + failed.getMessage());
+            warnOnce("Cannot join the sentinel at " + leader.self().address() + ": " + failed.getMessage());
         }
     }
 
     /// Logs each text once. The number is limited, because anybody can forge hello messages.
-    private synchronized void warn(String reason) {
+    private synchronized void warnOnce(String reason) {
         var text = reason.substring(0, Math.min(reason.length(), WARNING_LENGTH_MAX));
         lastWarning = text;
-        if (warnings.size() < WARNINGS_MAX && warnings.add(text)) {
-            events.notice(text);
+        if (loggedWarnings.size() < WARNINGS_MAX && loggedWarnings.add(text)) {
+            events.logNotice(text);
         }
     }
 
@@ -253,14 +263,14 @@ public final class GroupDiscovery implements AutoCloseable {
 
     /// What the group may do to a shard. Does not block.
     public Authority authority(Shard shard) {
-        if (!shard.plain()) {
+        if (!shard.isStandalone()) {
             return Authority.FULL;
         }
-        int size = group.members().size();
+        int size = group.memberAddresses().size();
         if ((size == 1 && !discoveredMasters.contains(shard.name())) || isOutnumbered()) {
             return Authority.NONE;
         }
-        return size < shard.directives().quorum() || hellos.hasRedisSentinels(shard.name())
+        return size < shard.directives().quorum() || helloChannels.hasRedisSentinels(shard.name())
                 ? Authority.SHARED
                 : Authority.FULL;
     }
@@ -268,35 +278,36 @@ public final class GroupDiscovery implements AutoCloseable {
     /// Whether another group that is at least as large monitors one of the masters. As in Redis, a failover needs a
     /// majority of the sentinels that are known.
     public boolean isOutnumbered() {
-        var met = others;
-        if (met.isEmpty()) {
+        var otherGroups = otherGroupViews;
+        if (otherGroups.isEmpty()) {
             return false;
         }
         var members = group.agreedPeers();
-        return met.stream()
-                .filter(other -> members.stream().noneMatch(member -> other.lists(member) || other.replaces(member)))
-                .anyMatch(other -> other.size() >= members.size());
+        return otherGroups.stream()
+                .filter(other ->
+                        members.stream().noneMatch(member -> other.hasMember(member) || other.isReplacementOf(member)))
+                .anyMatch(other -> other.memberCount() >= members.size());
     }
 
     /// Forgets the sentinels that are down, even if they are the majority. Does nothing in a group with a cluster map,
     /// which must never exist twice, nor in a configured group without masters, which may get one.
-    public synchronized void reset() throws IOException, InterruptedException {
+    public synchronized void removeUnreachableMembers() throws IOException, InterruptedException {
         var state = group.state();
-        if (!state.hasCluster() && (isDiscovered || !state.shards().isEmpty())) {
+        if (!state.hasCluster() && (isFormedByDiscovery || !state.shards().isEmpty())) {
             lastWarning = "";
-            changes.forgetSilentMembers();
+            groupChanges.removeUnreachableMembers();
         }
     }
 
     /// Founds a group of one if this sentinel was stopped on its way to another group.
-    public synchronized void recover() throws IOException, InterruptedException {
+    public synchronized void recoverInterruptedMove() throws IOException, InterruptedException {
         if (group.isUnknownToLeader() && !group.state().hasCluster()) {
-            changes.startGroupOfOne();
+            groupChanges.startGroupOfOne();
         }
     }
 
     @Override
     public void close() {
-        hellos.close();
+        helloChannels.close();
     }
 }

@@ -33,9 +33,9 @@ public record GroupView(GroupReply reply) {
 
     /// Returns a reply with only one of its masters, so that many replies can be kept.
     ///
-    /// @param own the master that stays is one that this state has, too
+    /// @param ownState the master that stays is one that this state has, too
     /// @throws StatusRuntimeException if no sentinel would send the reply
-    public static GroupView ofReply(GroupReply reply, ControlState own) {
+    public static GroupView ofReply(GroupReply reply, ControlState ownState) {
         var kept = reply.toBuilder().clearMonitored();
         if (reply.getPeersCount() > StateLimits.SENTINELS_MAX
                 || hasRepeatedId(reply)
@@ -47,7 +47,7 @@ public record GroupView(GroupReply reply) {
                     .withDescription("its reply is too large or invalid")
                     .asRuntimeException();
         }
-        own.firstMonitoredOf(reply.getMonitoredList()).ifPresent(kept::addMonitored);
+        ownState.firstMonitoredOf(reply.getMonitoredList()).ifPresent(kept::addMonitored);
         return new GroupView(kept.build());
     }
 
@@ -67,27 +67,27 @@ public record GroupView(GroupReply reply) {
         return reply.getPeersList().stream().map(Peer::of).toList();
     }
 
-    int size() {
+    int memberCount() {
         return reply.getPeersCount();
     }
 
-    boolean leads() {
+    boolean isLeader() {
         return reply.hasLeader()
                 && reply.getLeader().getId().equals(reply.getSelf().getId());
     }
 
     /// Whether a member is in the group, at whatever address.
-    boolean lists(Peer member) {
+    boolean hasMember(Peer member) {
         return reply.getPeersList().stream().anyMatch(peer -> peer.getId().equals(member.id()));
     }
 
     /// Whether this sentinel is the member.
-    boolean is(Peer member) {
+    boolean isFrom(Peer member) {
         return reply.getSelf().getId().equals(member.id());
     }
 
     /// Whether this sentinel has the address or the id of a member, but not its data.
-    boolean replaces(Peer member) {
-        return !is(member) && (self().member().equals(member.member()) || member.belongsTo(sentinelId()));
+    boolean isReplacementOf(Peer member) {
+        return !isFrom(member) && (self().address().equals(member.address()) || member.belongsTo(sentinelId()));
     }
 }

@@ -24,22 +24,23 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Every client of a node can publish such messages. So a sender is only a hint where to look for a sentinel, and only
 /// a few are kept.
 final class HelloChannels implements AutoCloseable {
-    static final long PERIOD_MS = 1_000;
+    static final long PUBLISH_PERIOD_MS = 1_000;
 
     /// A subscriber gets its own messages, too, so a longer silence means that the connection is lost.
-    private static final int SILENCE_MS_MAX = 5_000;
+    private static final int READ_TIMEOUT_MS = 5_000;
 
     /// Redis Sentinel publishes every 2 s.
-    private static final long REDIS_SILENCE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long REDIS_HELLO_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// All names under which a node is monitored share its connections. Otherwise each message would arrive once for
     /// each name.
     ///
-    /// @param subscribe the node's name for SUBSCRIBE
-    /// @param publish the node's name for PUBLISH
-    private record Node(String host, int port, String user, String password, String subscribe, String publish) {}
+    /// @param subscribeCommand the node's name for SUBSCRIBE
+    /// @param publishCommand the node's name for PUBLISH
+    private record Node(
+            String host, int port, String user, String password, String subscribeCommand, String publishCommand) {}
 
-    private final String id;
+    private final String sentinelId;
     private final ControlGroup group;
     private final RpcChannels channels;
     private final TlsContext tls;
@@ -52,8 +53,8 @@ final class HelloChannels implements AutoCloseable {
     @GuardedBy("this")
     private boolean isClosed;
 
-    HelloChannels(String id, ControlGroup group, RpcChannels channels, TlsContext tls, Events events) {
-        this.id = id;
+    HelloChannels(String sentinelId, ControlGroup group, RpcChannels channels, TlsContext tls, Events events) {
+        this.sentinelId = sentinelId;
         this.group = group;
         this.channels = channels;
         this.tls = tls;
@@ -61,21 +62,23 @@ final class HelloChannels implements AutoCloseable {
     }
 
     /// Connects to the nodes of these shards, and disconnects from all others.
-    synchronized void follow(List<Shard> shards) {
+    synchronized void updateConnections(List<Shard> shards) {
         var wanted = new HashMap<Node, Set<String>>();
         for (var shard : isClosed ? List.<Shard>of() : shards) {
             for (var entry : shard.nodes()) {
-                wanted.computeIfAbsent(node(shard, entry), _ -> new HashSet<>()).add(shard.name());
+                wanted.computeIfAbsent(toNode(shard, entry), _ -> new HashSet<>())
+                        .add(shard.name());
             }
         }
         links.entrySet().stream()
                 .filter(link -> !wanted.containsKey(link.getKey()))
                 .forEach(link -> link.getValue().threads.forEach(Thread::interrupt));
         links.keySet().retainAll(wanted.keySet());
-        wanted.forEach((node, masters) -> links.computeIfAbsent(node, _ -> new Link(node, masters)).masters = masters);
+        wanted.forEach((node, masters) ->
+                links.computeIfAbsent(node, _ -> new Link(node, masters)).masterNames = masters);
     }
 
-    private Node node(Shard shard, NodeEntry entry) {
+    private Node toNode(Shard shard, NodeEntry entry) {
         return new Node(
                 entry.getHost(),
                 entry.getPeerPort(),
@@ -87,20 +90,21 @@ final class HelloChannels implements AutoCloseable {
 
     /// The senders since the last call, or a sample of them.
     List<Peer> takeSenders() {
-        return senders.take();
+        return senders.drain();
     }
 
     /// Whether Redis Sentinels monitor this master, too.
     synchronized boolean hasRedisSentinels(String master) {
         long nowNs = System.nanoTime();
         return links.values().stream()
-                .anyMatch(link -> link.masters.contains(master) && nowNs - link.redisHeardNs < REDIS_SILENCE_NS_MAX);
+                .anyMatch(link ->
+                        link.masterNames.contains(master) && nowNs - link.lastRedisHelloAtNs < REDIS_HELLO_TIMEOUT_NS);
     }
 
     @Override
     public synchronized void close() {
         isClosed = true;
-        follow(List.of());
+        updateConnections(List.of());
     }
 
     @FunctionalInterface
@@ -112,65 +116,69 @@ final class HelloChannels implements AutoCloseable {
     private final class Link {
         final Node node;
         final List<Thread> threads;
-        volatile Set<String> masters;
-        volatile long redisHeardNs = System.nanoTime() - REDIS_SILENCE_NS_MAX;
+        volatile Set<String> masterNames;
+        volatile long lastRedisHelloAtNs = System.nanoTime() - REDIS_HELLO_TIMEOUT_NS;
 
         private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-        Link(Node node, Set<String> masters) {
+        Link(Node node, Set<String> masterNames) {
             this.node = node;
-            this.masters = masters;
+            this.masterNames = masterNames;
             threads = List.of(
-                    Thread.ofVirtual().name("hello from " + node.host()).start(() -> repeat(this::subscribe)),
-                    Thread.ofVirtual().name("hello to " + node.host()).start(() -> repeat(this::publish)));
+                    Thread.ofVirtual()
+                            .name("hello from " + node.host())
+                            .start(() -> runWithReconnect(this::receiveHellos)),
+                    Thread.ofVirtual()
+                            .name("hello to " + node.host())
+                            .start(() -> runWithReconnect(this::publishHellos)));
         }
 
-        private void repeat(Conversation conversation) {
+        private void runWithReconnect(Conversation conversation) {
             try {
                 while (true) {
-                    try (var client = new ThrottledClient(node.host(), node.port(), tls, SILENCE_MS_MAX)
+                    try (var client = new ThrottledClient(node.host(), node.port(), tls, READ_TIMEOUT_MS)
                             .authenticate(node.user(), node.password())) {
                         // A master in strict mode holds its replies while it lacks replicas.
-                        client.ask("CLIENT", "STRICT", "off");
+                        client.sendAndReadReply("CLIENT", "STRICT", "off");
                         conversation.run(client);
                     } catch (IOException unanswered) {
                         // The health checks report a node that does not answer.
                     }
-                    Thread.sleep(PERIOD_MS / 2);
+                    Thread.sleep(PUBLISH_PERIOD_MS / 2);
                 }
             } catch (InterruptedException end) {
                 // The node is no longer monitored.
             }
         }
 
-        private void subscribe(ThrottledClient client) throws IOException {
-            check(client.ask(node.subscribe(), SentinelHello.CHANNEL));
+        private void receiveHellos(ThrottledClient client) throws IOException {
+            throwIfError(client.sendAndReadReply(node.subscribeCommand(), SentinelHello.CHANNEL));
             while (!Thread.currentThread().isInterrupted()) {
-                var message = client.next();
+                var message = client.readReply();
                 var text = message.isEmpty() ? "" : message.getLast();
-                if (SentinelHello.isOfRedis(text)) {
-                    redisHeardNs = System.nanoTime();
+                if (SentinelHello.isFromRedisSentinel(text)) {
+                    lastRedisHelloAtNs = System.nanoTime();
                 }
-                SentinelHello.sender(text).ifPresent(senders::add);
+                SentinelHello.parseSender(text).ifPresent(senders::add);
             }
         }
 
-        private void publish(ThrottledClient client) throws IOException, InterruptedException {
+        private void publishHellos(ThrottledClient client) throws IOException, InterruptedException {
             while (true) {
-                for (var master : masters) {
+                for (var master : masterNames) {
                     var shard = group.state().shard(master);
                     if (shard.isPresent()) {
-                        var hello = SentinelHello.text(id, group.selfAsPeer(), shard.get());
-                        check(client.ask(node.publish(), SentinelHello.CHANNEL, hello));
+                        var hello = SentinelHello.format(sentinelId, group.selfAsPeer(), shard.get());
+                        throwIfError(client.sendAndReadReply(node.publishCommand(), SentinelHello.CHANNEL, hello));
                     }
                 }
-                Thread.sleep(PERIOD_MS);
+                Thread.sleep(PUBLISH_PERIOD_MS);
             }
         }
 
-        private void check(String reply) throws IOException {
+        private void throwIfError(String reply) throws IOException {
             if (reply.startsWith("-NOPERM") && !hasWarned.getAndSet(true)) {
-                events.notice("Cannot find other sentinels through " + node.host() + ":" + node.port() + ": "
+                events.logNotice("Cannot find other sentinels through " + node.host() + ":" + node.port() + ": "
                         + reply.substring(1) + ". Give the user of sentinel auth-user +publish +subscribe &"
                         + SentinelHello.CHANNEL + ", or set sentinel peers");
             }

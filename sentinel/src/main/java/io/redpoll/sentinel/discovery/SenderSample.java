@@ -15,7 +15,7 @@ final class SenderSample {
     static final int SENDERS_MAX = 32;
 
     private final RandomGenerator random;
-    private final NavigableMap<Long, Peer> byHash = new TreeMap<>();
+    private final NavigableMap<Long, Peer> sendersByHash = new TreeMap<>();
     private long seed;
 
     SenderSample(RandomGenerator random) {
@@ -24,21 +24,21 @@ final class SenderSample {
     }
 
     synchronized void add(Peer sender) {
-        var text = sender.id() + " " + sender.member();
+        var text = sender.id() + " " + sender.address();
         long hash = seed;
         for (int i = 0; i < text.length(); i++) {
             hash = new SplittableRandom(hash + text.charAt(i)).nextLong();
         }
-        byHash.put(hash, sender);
-        if (byHash.size() > SENDERS_MAX) {
-            byHash.pollLastEntry();
+        sendersByHash.put(hash, sender);
+        if (sendersByHash.size() > SENDERS_MAX) {
+            sendersByHash.pollLastEntry();
         }
     }
 
     /// Senders since the last call, in random order.
-    synchronized List<Peer> take() {
-        var taken = List.copyOf(byHash.values());
-        byHash.clear();
+    synchronized List<Peer> drain() {
+        var taken = List.copyOf(sendersByHash.values());
+        sendersByHash.clear();
         seed = random.nextLong();
         return taken;
     }

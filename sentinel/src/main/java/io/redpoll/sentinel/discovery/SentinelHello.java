@@ -14,32 +14,32 @@ import java.util.regex.Pattern;
 final class SentinelHello {
     static final String CHANNEL = "__sentinel__:hello";
 
-    private static final int FIELDS_OF_REDIS = 8;
+    private static final int REDIS_FIELD_COUNT = 8;
     private static final int PORT_MAX = 65_535;
 
     /// A master's name may contain commas.
-    private static final Pattern OURS =
+    private static final Pattern REDPOLL_HELLO_PATTERN =
             Pattern.compile("([\\w.:%-]{1,255}),([1-9]\\d{0,4}),[0-9a-f]{40},0,.*,0,([\\w.%-]{1,300})");
 
     private SentinelHello() {}
 
-    static String text(String sentinelId, Peer sender, Shard shard) {
+    static String format(String sentinelId, Peer sender, Shard shard) {
         var master = shard.master();
-        return sender.member().host() + "," + sender.member().port() + "," + sentinelId + ",0," + shard.name() + ","
+        return sender.address().host() + "," + sender.address().port() + "," + sentinelId + ",0," + shard.name() + ","
                 + master.getHost() + "," + master.getPort() + ",0," + sender.id();
     }
 
     /// Who claims to have sent a message; empty if it is not one of ours.
-    static Optional<Peer> sender(String text) {
-        var fields = OURS.matcher(text);
-        if (isOfRedis(text) || !fields.matches() || Integer.parseInt(fields.group(2)) > PORT_MAX) {
+    static Optional<Peer> parseSender(String text) {
+        var fields = REDPOLL_HELLO_PATTERN.matcher(text);
+        if (isFromRedisSentinel(text) || !fields.matches() || Integer.parseInt(fields.group(2)) > PORT_MAX) {
             return Optional.empty();
         }
         return Optional.of(
                 new Peer(fields.group(3), new HostAndPort(fields.group(1), Integer.parseInt(fields.group(2)))));
     }
 
-    static boolean isOfRedis(String text) {
-        return text.split(",", -1).length == FIELDS_OF_REDIS;
+    static boolean isFromRedisSentinel(String text) {
+        return text.split(",", -1).length == REDIS_FIELD_COUNT;
     }
 }

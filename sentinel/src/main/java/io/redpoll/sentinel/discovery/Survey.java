@@ -22,24 +22,24 @@ import java.util.function.Consumer;
 /// @param failures the addresses at which no sentinel has accepted our login and answered
 record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> failures) {
     /// Long, because a process that is just starting on a busy machine needs time for its first answer.
-    static final int ANSWER_MS_MAX = 2_000;
+    static final int REPLY_TIMEOUT_MS = 2_000;
 
     /// One connection stays free, to call back a sentinel that wants to join.
     private static final int NON_MEMBER_CONNECTIONS_MAX = RpcChannels.NON_MEMBER_CONNECTIONS_MAX - 1;
 
     /// For how long further candidates are asked.
-    private static final long CANDIDATES_NS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CANDIDATE_TIME_BUDGET_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /// Asks, and waits for all replies.
     ///
     /// @param required addresses that are always asked
     /// @param candidates addresses that are asked in this order, as far as there is time
-    /// @param own an answer keeps only a master that this state has, too
+    /// @param ownState an answer keeps only a master that this state has, too
     /// @param onAsked told on the caller's thread about each candidate that is asked
     static Survey of(
             Collection<HostAndPort> required,
             List<HostAndPort> candidates,
-            ControlState own,
+            ControlState ownState,
             RpcChannels channels,
             Consumer<HostAndPort> onAsked)
             throws InterruptedException {
@@ -48,35 +48,35 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
         Consumer<HostAndPort> ask = address -> {
             try {
                 var reply = channels.askForGroup(
-                        address.host(), address.port(), GroupRequest.getDefaultInstance(), ANSWER_MS_MAX);
-                answers.add(GroupView.ofReply(reply, own));
+                        address.host(), address.port(), GroupRequest.getDefaultInstance(), REPLY_TIMEOUT_MS);
+                answers.add(GroupView.ofReply(reply, ownState));
             } catch (StatusRuntimeException unanswered) {
                 failures.put(address, unanswered);
             }
         };
-        var turns = new Semaphore(NON_MEMBER_CONNECTIONS_MAX);
+        var connectionPermits = new Semaphore(NON_MEMBER_CONNECTIONS_MAX);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             Consumer<HostAndPort> askInTurn = address -> threads.execute(() -> {
                 try {
                     ask.accept(address);
                 } finally {
-                    turns.release();
+                    connectionPermits.release();
                 }
             });
             for (var address : Set.copyOf(required)) {
                 if (channels.isMember(address.host(), address.port())) {
                     threads.execute(() -> ask.accept(address));
                 } else {
-                    turns.acquire();
+                    connectionPermits.acquire();
                     askInTurn.accept(address);
                 }
             }
-            turns.acquire(); // the time of the candidates begins when the first one can be asked
-            turns.release();
-            long endNs = System.nanoTime() + CANDIDATES_NS_MAX;
+            connectionPermits.acquire(); // the time of the candidates begins when the first one can be asked
+            connectionPermits.release();
+            long endNs = System.nanoTime() + CANDIDATE_TIME_BUDGET_NS;
             for (var address : candidates) {
                 long leftNs = endNs - System.nanoTime();
-                if (leftNs <= 0 || !turns.tryAcquire(leftNs, TimeUnit.NANOSECONDS)) {
+                if (leftNs <= 0 || !connectionPermits.tryAcquire(leftNs, TimeUnit.NANOSECONDS)) {
                     break;
                 }
                 onAsked.accept(address);
@@ -87,11 +87,11 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
     }
 
     /// Asks all members except `self`.
-    static Survey ofMembers(List<Peer> members, Peer self, RpcChannels channels) throws InterruptedException {
+    static Survey askMembers(List<Peer> members, Peer self, RpcChannels channels) throws InterruptedException {
         return of(
                 members.stream()
-                        .map(Peer::member)
-                        .filter(address -> !address.equals(self.member()))
+                        .map(Peer::address)
+                        .filter(address -> !address.equals(self.address()))
                         .toList(),
                 List.of(),
                 ControlState.empty(),
@@ -100,6 +100,6 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
     }
 
     boolean hasAnswered(Peer member) {
-        return answers.stream().anyMatch(answer -> answer.is(member));
+        return answers.stream().anyMatch(answer -> answer.isFrom(member));
     }
 }

@@ -14,10 +14,10 @@ import java.util.SequencedMap;
 /// Addresses take turns, so dead ones delay a new sentinel only once. Announced and configured addresses alternate, so
 /// forged hello messages cannot crowd out the configured ones.
 final class SurveyOrder {
-    private static final int REMEMBERED_MAX = 256;
+    private static final int TRACKED_ADDRESSES_MAX = 256;
 
     /// The number of the last request to each address, oldest first.
-    private final SequencedMap<HostAndPort, Long> lastRequests = new LinkedHashMap<>();
+    private final SequencedMap<HostAndPort, Long> lastRequestNumbers = new LinkedHashMap<>();
 
     private long requestCount;
 
@@ -38,14 +38,14 @@ final class SurveyOrder {
 
     private List<HostAndPort> longestWaitingFirst(Collection<HostAndPort> addresses) {
         var sorted = new ArrayList<>(addresses);
-        sorted.sort(Comparator.comparing(address -> lastRequests.getOrDefault(address, 0L)));
+        sorted.sort(Comparator.comparing(address -> lastRequestNumbers.getOrDefault(address, 0L)));
         return sorted;
     }
 
-    void noteAsked(HostAndPort address) {
-        lastRequests.putLast(address, ++requestCount);
-        if (lastRequests.size() > REMEMBERED_MAX) {
-            lastRequests.pollFirstEntry();
+    void recordRequest(HostAndPort address) {
+        lastRequestNumbers.putLast(address, ++requestCount);
+        if (lastRequestNumbers.size() > TRACKED_ADDRESSES_MAX) {
+            lastRequestNumbers.pollFirstEntry();
         }
     }
 }

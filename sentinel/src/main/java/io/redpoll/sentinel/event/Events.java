@@ -36,12 +36,12 @@ public final class Events {
     }
 
     /// Writes a line to the log only.
-    public void notice(String text) {
+    public void logNotice(String text) {
         log.notice(text);
     }
 
     /// Writes a warning to the log only.
-    public void warn(String text) {
+    public void logWarning(String text) {
         log.warning(text);
     }
 

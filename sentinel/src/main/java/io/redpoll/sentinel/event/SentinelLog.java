@@ -16,13 +16,13 @@ import java.util.logging.Logger;
 /// Writes log lines in the format of Redis Sentinel: `PID:X date time # text`. Safe for use by any thread.
 public final class SentinelLog implements EventLogger {
     /// Kept in a field, because a logger without references loses its level.
-    private static final Logger OURS = Logger.getLogger("io.redpoll");
+    private static final Logger REDPOLL_LOGGER = Logger.getLogger("io.redpoll");
 
     private final PrintStream out;
     private final Clock clock;
-    private volatile Level lowest = Level.INFO;
-    private volatile Formatter format =
-            format(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY);
+    private volatile Level lowestLevel = Level.INFO;
+    private volatile Formatter formatter =
+            newFormatter(RedisLogFormatter.Format.LEGACY, RedisLogFormatter.TimestampFormat.LEGACY);
 
     public SentinelLog(PrintStream out, Clock clock) {
         this.out = out;
@@ -31,32 +31,33 @@ public final class SentinelLog implements EventLogger {
 
     /// Applies `loglevel`, `log-format` and `log-timestamp-format`.
     public void configure(ProcessConfig config) {
-        lowest = config.logLevel().lowestJavaLevel();
-        format = format(config.logFormat(), config.logTimestampFormat());
+        lowestLevel = config.logLevel().lowestJavaLevel();
+        formatter = newFormatter(config.logFormat(), config.logTimestampFormat());
     }
 
-    private static Formatter format(RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestamps) {
+    private static Formatter newFormatter(
+            RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestamps) {
         return new RedisLogFormatter(() -> RedisLogFormatter.SENTINEL, format, timestamps);
     }
 
     @Override
     public void warning(String text) {
-        line(Level.WARNING, text);
+        writeLine(Level.WARNING, text);
     }
 
     @Override
     public void notice(String text) {
-        line(Level.INFO, text);
+        writeLine(Level.INFO, text);
     }
 
-    private void line(Level level, String text) {
-        line(new LogRecord(level, text));
+    private void writeLine(Level level, String text) {
+        writeLine(new LogRecord(level, text));
     }
 
-    private void line(LogRecord entry) {
-        if (entry.getLevel().intValue() >= lowest.intValue()) {
+    private void writeLine(LogRecord entry) {
+        if (entry.getLevel().intValue() >= lowestLevel.intValue()) {
             entry.setInstant(clock.instant());
-            out.print(format.format(entry));
+            out.print(formatter.format(entry));
             out.flush();
         }
     }
@@ -64,17 +65,17 @@ public final class SentinelLog implements EventLogger {
     /// Redirects the logs of libraries to this one. Ratis and gRPC log every lost connection in detail, which the
     /// sentinel's own checks report anyway, so only their severe messages are kept. Packages that sentinels share
     /// with nodes log the same as in a node.
-    public void captureLibraries() {
+    public void redirectLibraryLogs() {
         LogManager.getLogManager().reset();
         var root = Logger.getLogger("");
         root.setLevel(Level.SEVERE);
-        OURS.setLevel(Level.INFO);
+        REDPOLL_LOGGER.setLevel(Level.INFO);
         var throttle = new WarningThrottle(MonotonicClock.SYSTEM);
         root.addHandler(new Handler() {
             @Override
             public void publish(LogRecord record) {
                 if (throttle.isLoggable(record)) {
-                    line(record);
+                    writeLine(record);
                 }
             }
 

@@ -23,11 +23,11 @@ import org.jspecify.annotations.Nullable;
 public record Ballot(Shard shard, long epoch, String coordinator) {
     /// Which nodes can win the election.
     ///
-    /// @param node the id of the only node that may win; null to choose the best node
+    /// @param requiredNodeId the id of the only node that may win; null to choose the best node
     /// @param isForced whether that node wins regardless of its data
-    /// @param newestEpoch nodes with records of a newer epoch than this are ignored, unless only they form a quorum
-    ///     in strict mode
-    public record Candidacy(@Nullable String node, boolean isForced, long newestEpoch) {
+    /// @param dataEpochMax nodes with records of a newer epoch than this are ignored, unless only they form a
+    ///     quorum in strict mode
+    public record Candidacy(@Nullable String requiredNodeId, boolean isForced, long dataEpochMax) {
         public static final Candidacy OPEN = new Candidacy(null, false, Long.MAX_VALUE);
 
         static Candidacy of(String node, boolean isForced) {
@@ -50,7 +50,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     /// Creates the ballot for an election that a sentinel runs.
     ///
     /// @param sentinel the sentinel's id
-    public static Ballot by(String sentinel, Shard shard, long epoch) {
+    public static Ballot forSentinel(String sentinel, Shard shard, long epoch) {
         return new Ballot(shard, epoch, sentinel + "/" + uniqueName(shard));
     }
 
@@ -59,7 +59,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     /// for other nodes.
     private static String uniqueName(Shard shard) {
         var nameAndMaster = shard.name() + " " + shard.master().getId();
-        return shard.plain()
+        return shard.isStandalone()
                 ? UUID.nameUUIDFromBytes(nameAndMaster.getBytes(UTF_8)).toString()
                 : shard.id();
     }
@@ -85,13 +85,13 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     }
 
     /// Counts the answers.
-    public Outcome count(Collection<PromiseReply> all, Candidacy candidacy) {
-        var answers = markUnrelated(all.stream()
+    public Outcome countVotes(Collection<PromiseReply> all, Candidacy candidacy) {
+        var answers = clearUnrelatedData(all.stream()
                 .filter(reply -> shard.node(reply.getNodeId()).isPresent())
                 .map(reply -> !candidacy.isForced() && isStillInFormerShard(reply) ? withoutData(reply) : reply)
                 .toList());
-        var replies = counted(answers, candidacy);
-        var wanted = candidacy.node();
+        var replies = eligibleReplies(answers, candidacy);
+        var wanted = candidacy.requiredNodeId();
         if (candidacy.isForced()) {
             return replies.stream()
                     .filter(reply -> reply.getGranted() && reply.getNodeId().equals(wanted))
@@ -100,19 +100,19 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                     .orElse(new Outcome(null, "the node did not promise epoch " + epoch));
         }
         var electorate = electorate(wanted, replies);
-        if (!MasterSelection.isQuorum(ofVoters(replies), electorate)) {
+        if (!MasterSelection.isQuorum(repliesOfVoters(replies), electorate)) {
             return new Outcome(
                     null,
                     (shard.strictReplicas() > 0 ? "replication-mode strict: " : "") + "an election needs "
                             + shard.votesNeeded() + " of "
-                            + shard.voters().size()
+                            + shard.voterIds().size()
                             + " nodes with all their data, or acknowledged writes could be lost"
                             + (replies.size() == answers.size()
                                     ? ""
                                     : ". An operator has made a replica a master, and it has other data;"
                                             + " cluster-cli failover --force NODE chooses which data is kept"));
         }
-        var best = MasterSelection.among(replies, electorate).orElse(null);
+        var best = MasterSelection.chooseAmong(replies, electorate).orElse(null);
         if (best == null) {
             return new Outcome(
                     null,
@@ -129,7 +129,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     /// A replica that moves here in a cluster promises nothing until it has this shard's data. That needs a master, so
     /// an election that waits for all nodes must not wait for it.
     private boolean isStillInFormerShard(PromiseReply reply) {
-        return !shard.plain()
+        return !shard.isStandalone()
                 && !reply.getShardId().isEmpty()
                 && !reply.getShardId().equals(shard.id())
                 && (shard.epoch() > 0
@@ -145,15 +145,15 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
 
     /// Counts nodes with unrelated data as empty. Outside strict mode, they can still win if no node with the
     /// shard's data answers, because all nodes may have been replaced.
-    private List<PromiseReply> markUnrelated(List<PromiseReply> answers) {
+    private List<PromiseReply> clearUnrelatedData(List<PromiseReply> answers) {
         boolean hasData = answers.stream()
                 .anyMatch(reply ->
-                        (reply.getCaughtUp() || reply.getKeys() > 0) && !shard.isUnrelated(reply.getShardId()));
+                        (reply.getCaughtUp() || reply.getKeys() > 0) && !shard.isUnrelatedShardId(reply.getShardId()));
         if (!hasData && shard.strictReplicas() == 0) {
             return answers;
         }
         return answers.stream()
-                .map(reply -> shard.isUnrelated(reply.getShardId())
+                .map(reply -> shard.isUnrelatedShardId(reply.getShardId())
                         ? reply.toBuilder()
                                 .setCaughtUp(false)
                                 .clearFilePosition()
@@ -168,45 +168,45 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     /// There is one exception in strict mode. A replica that was made a master may have so many replicas that the
     /// former master cannot have acknowledged any write since then, while that replica may have. In that case all
     /// answers count.
-    private Collection<PromiseReply> counted(Collection<PromiseReply> answers, Candidacy candidacy) {
+    private Collection<PromiseReply> eligibleReplies(Collection<PromiseReply> answers, Candidacy candidacy) {
         var kept = answers.stream()
-                .filter(reply -> reply.getPosition().getEpoch() <= candidacy.newestEpoch())
+                .filter(reply -> reply.getPosition().getEpoch() <= candidacy.dataEpochMax())
                 .toList();
         var newer = answers.stream().filter(reply -> !kept.contains(reply)).toList();
         boolean hasMoved = shard.strictReplicas() > 0
-                && countComplete(kept) < shard.votesNeeded()
-                && countComplete(newer) >= shard.votesNeeded();
+                && countCaughtUpVotes(kept) < shard.votesNeeded()
+                && countCaughtUpVotes(newer) >= shard.votesNeeded();
         return hasMoved ? answers : kept;
     }
 
-    private List<PromiseReply> ofVoters(Collection<PromiseReply> replies) {
-        var voters = shard.voters();
+    private List<PromiseReply> repliesOfVoters(Collection<PromiseReply> replies) {
+        var voters = shard.voterIds();
         return replies.stream()
                 .filter(reply -> voters.contains(reply.getNodeId()))
                 .toList();
     }
 
-    private long countComplete(Collection<PromiseReply> replies) {
-        return ofVoters(replies).stream()
+    private long countCaughtUpVotes(Collection<PromiseReply> replies) {
+        return repliesOfVoters(replies).stream()
                 .filter(reply -> reply.getGranted() && reply.getCaughtUp())
                 .count();
     }
 
-    private MasterSelection.Electorate electorate(@Nullable String wanted, Collection<PromiseReply> replies) {
+    private MasterSelection.Electorate electorate(@Nullable String requiredNodeId, Collection<PromiseReply> replies) {
         // Sentinels that have lost their state learn the mode only from an active master.
         boolean isStrict = shard.strictReplicas() > 0
                 || (shard.epoch() == 0 && replies.stream().anyMatch(PromiseReply::getStrict));
         return new MasterSelection.Electorate(
-                shard.voters().size(),
+                shard.voterIds().size(),
                 shard.votesNeeded(),
-                wanted == null ? shard.master().getId() : wanted,
+                requiredNodeId == null ? shard.master().getId() : requiredNodeId,
                 shard.epoch() > 0,
-                wanted == null && !isStrict);
+                requiredNodeId == null && !isStrict);
     }
 
     /// The entry that makes the winner the master. In strict mode, it is refused if the voters have changed, because
     /// the former master may have acknowledged writes that none of the counted nodes has.
-    public ControlEntry.Builder appointment(PromiseReply winner) {
+    public ControlEntry.Builder appointmentEntry(PromiseReply winner) {
         return ControlEntry.newBuilder()
                 .setAppoint(Appoint.newBuilder()
                         .setShard(shard.name())

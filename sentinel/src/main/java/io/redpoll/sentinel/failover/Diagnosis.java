@@ -60,7 +60,7 @@ public enum Diagnosis {
         if (authority == Authority.FULL || diagnosis == HEALTHY || diagnosis == ADOPT) {
             return diagnosis;
         }
-        if (successor(shard, verdicts).isPresent()) {
+        if (promotedReplica(shard, verdicts).isPresent()) {
             return ADOPT;
         }
         return authority == Authority.NONE || diagnosis == KEEP_MASTER ? UNCLEAR : diagnosis;
@@ -68,16 +68,16 @@ public enum Diagnosis {
 
     /// The replica that is the master of a newer epoch while the master is down or inactive. Always empty in
     /// strict mode, where only an election shows that a node has all acknowledged writes.
-    public static Optional<NodeEntry> successor(Shard shard, Function<NodeEntry, Verdict> verdicts) {
+    public static Optional<NodeEntry> promotedReplica(Shard shard, Function<NodeEntry, Verdict> verdicts) {
         var master = verdicts.apply(shard.master());
         var seen = master.observation();
-        if (shard.strictReplicas() > 0 || !(master.down() || (seen != null && activeEpoch(seen.status()) < 0))) {
+        if (shard.strictReplicas() > 0 || !(master.isDown() || (seen != null && activeEpoch(seen.status()) < 0))) {
             return Optional.empty();
         }
         ToLongFunction<NodeEntry> epoch = replica -> {
             var verdict = verdicts.apply(replica);
             var observation = verdict.observation();
-            return observation == null || verdict.down() ? -1 : activeEpoch(observation.status());
+            return observation == null || verdict.isDown() ? -1 : activeEpoch(observation.status());
         };
         return shard.replicas().stream()
                 .filter(replica -> epoch.applyAsLong(replica) > shard.epoch())
@@ -91,32 +91,32 @@ public enum Diagnosis {
 
     private static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last) {
         var master = verdicts.apply(shard.master());
-        if (master.objectivelyDown()) {
-            return replacementOf(shard, verdicts, last);
+        if (master.isObjectivelyDown()) {
+            return ofDownMaster(shard, verdicts, last);
         }
         var observation = master.observation();
-        if (observation == null || master.down()) {
+        if (observation == null || master.isDown()) {
             return UNCLEAR;
         }
-        long since = activeEpoch(observation.status());
+        long masterEpoch = activeEpoch(observation.status());
         boolean hasCompetingMaster = shard.replicas().stream()
                 .map(verdicts)
                 .map(Verdict::observation)
                 .anyMatch(seen -> seen != null
                         && (activeEpoch(seen.status()) > shard.epoch()
-                                || (shard.plain() && dataEpoch(seen.status()) > since)));
-        if (since >= shard.epoch() && !hasCompetingMaster) {
-            return since > shard.epoch() ? ADOPT : HEALTHY;
+                                || (shard.isStandalone() && dataEpoch(seen.status()) > masterEpoch)));
+        if (masterEpoch >= shard.epoch() && !hasCompetingMaster) {
+            return masterEpoch > shard.epoch() ? ADOPT : HEALTHY;
         }
-        if (shard.plain() && since >= shard.epoch()) {
+        if (shard.isStandalone() && masterEpoch >= shard.epoch()) {
             return KEEP_MASTER;
         }
-        if (shard.plain() && shard.master().getId().isEmpty()) {
+        if (shard.isStandalone() && shard.master().getId().isEmpty()) {
             return UNCLEAR; // A replica may have been configured instead of its master: see ReplicaDiscovery.
         }
         boolean haveAllAnswered = shard.replicas().stream()
                 .map(verdicts)
-                .allMatch(verdict -> verdict.observation() != null || verdict.down());
+                .allMatch(verdict -> verdict.observation() != null || verdict.isDown());
         if (!haveAllAnswered) {
             return UNCLEAR;
         }
@@ -127,7 +127,7 @@ public enum Diagnosis {
             Shard shard, Function<NodeEntry, Verdict> verdicts, StatusReply master) {
         var newer = master.getNewerReplica();
         if (!newer.isEmpty()
-                && shard.node(newer).map(verdicts).filter(Verdict::down).isPresent()) {
+                && shard.node(newer).map(verdicts).filter(Verdict::isDown).isPresent()) {
             return true;
         }
         boolean hasLostData = !master.getCaughtUp() || (master.getMissedMaster() && dataEpoch(master) < shard.epoch());
@@ -136,15 +136,15 @@ public enum Diagnosis {
                 .map(Verdict::observation)
                 .filter(Objects::nonNull)
                 .map(Observation::status)
-                .filter(Diagnosis::mayBeComplete)
+                .filter(Diagnosis::mayHaveAllData)
                 .toList();
         return hasLostData
-                && haveAllMissed(complete, shard.epoch())
-                && shard.replicas().stream().map(verdicts).anyMatch(Verdict::down);
+                && haveAllMissedWrites(complete, shard.epoch())
+                && shard.replicas().stream().map(verdicts).anyMatch(Verdict::isDown);
     }
 
     /// What to do if an awaited node has not returned in time. It is this diagnosis if that awaits no node.
-    public Diagnosis afterWait() {
+    public Diagnosis afterWaitTimeout() {
         return switch (this) {
             case AWAIT_MASTER -> FAIL_OVER;
             case AWAIT_REPLICA -> ELECT;
@@ -152,7 +152,7 @@ public enum Diagnosis {
         };
     }
 
-    private static Diagnosis replacementOf(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last) {
+    private static Diagnosis ofDownMaster(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last) {
         var answers = shard.replicas().stream()
                 .map(verdicts)
                 .map(Verdict::observation)
@@ -168,23 +168,23 @@ public enum Diagnosis {
         if (eligible.isEmpty()) {
             return NO_CANDIDATE;
         }
-        var complete = eligible.stream().filter(Diagnosis::mayBeComplete).toList();
+        var complete = eligible.stream().filter(Diagnosis::mayHaveAllData).toList();
         var candidates = complete.stream()
                 .filter(status -> !isStale(status, shard, last.silenceMs()))
                 .toList();
         if (candidates.isEmpty() && !complete.isEmpty()) {
             return STALE_REPLICAS;
         }
-        return haveAllMissed(candidates, Math.min(shard.epoch(), last.epoch())) ? AWAIT_MASTER : FAIL_OVER;
+        return haveAllMissedWrites(candidates, Math.min(shard.epoch(), last.epoch())) ? AWAIT_MASTER : FAIL_OVER;
     }
 
-    private static boolean mayBeComplete(StatusReply node) {
+    private static boolean mayHaveAllData(StatusReply node) {
         return node.getCaughtUp() || node.getInFullSync();
     }
 
     /// Whether the master of an epoch may have writes that none of these nodes has. A former master does not report
     /// that, because it continues its own epoch after a restart.
-    private static boolean haveAllMissed(List<StatusReply> nodes, long epoch) {
+    private static boolean haveAllMissedWrites(List<StatusReply> nodes, long epoch) {
         return !nodes.isEmpty() && nodes.stream().allMatch(node -> node.getMissedMaster() || dataEpoch(node) < epoch);
     }
 
@@ -199,8 +199,8 @@ public enum Diagnosis {
     }
 
     /// Whether a shard's master is active, according to this sentinel.
-    public static boolean hasMaster(Shard shard, Verdict master, @Nullable Observation last) {
-        return !master.down() && last != null && activeEpoch(last.status()) >= shard.epoch();
+    public static boolean hasActiveMaster(Shard shard, Verdict master, @Nullable Observation last) {
+        return !master.isDown() && last != null && activeEpoch(last.status()) >= shard.epoch();
     }
 
     /// The epoch in which a node is the active master; -1 if it is not one, or claims an impossible epoch.

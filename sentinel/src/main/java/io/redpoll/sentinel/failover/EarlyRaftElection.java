@@ -28,11 +28,11 @@ final class EarlyRaftElection {
     private final Events events;
     private final MonotonicClock clock;
     private long resignedAtNs;
-    private long triedInTerm = -1;
+    private long lastAttemptTerm = -1;
 
     /// The last term whose leader did not count as crashed. A sentinel that was restarted may be elected before this
     /// one knows that it runs again.
-    private long aliveInTerm = -1;
+    private long lastTermWithLiveLeader = -1;
 
     EarlyRaftElection(ControlGroup group, Health health, Events events, MonotonicClock clock) {
         this.group = group;
@@ -47,31 +47,32 @@ final class EarlyRaftElection {
         if (clock.nowNs() - resignedAtNs < RESIGNATION_PAUSE_NS) {
             return;
         }
-        health.onlySubjectivelyDown().ifPresent(node -> {
+        health.nodeOnlyOthersReach().ifPresent(node -> {
             resignedAtNs = clock.nowNs();
             var reaching = addresses(health.sentinelsReaching(node));
-            replace(group.self(), reaching::contains, "does not reach " + node.getHost() + ":" + node.getPort());
+            replaceLeader(
+                    group.selfAddress(), reaching::contains, "does not reach " + node.getHost() + ":" + node.getPort());
         });
     }
 
     /// Called while this sentinel does not lead. Never blocks.
     ///
     /// @return whether a failover waits for the next leader, so that the next call should come soon
-    boolean tick() {
+    boolean electIfLeaderCrashed() {
         boolean isUrgent = health.hasCrashedMaster();
         long term = group.term();
-        var leader = group.leader().orElse(null);
-        if (leader == null || leader.equals(group.self())) {
+        var leader = group.leaderAddress().orElse(null);
+        if (leader == null || leader.equals(group.selfAddress())) {
             return isUrgent;
         }
         var crashed = addresses(health.crashedSentinels());
         if (!crashed.contains(leader)) {
-            aliveInTerm = term;
+            lastTermWithLiveLeader = term;
             return false;
         }
-        if ((isUrgent || term == aliveInTerm) && term != triedInTerm && isFirstExcept(crashed)) {
-            triedInTerm = term;
-            replace(leader, _ -> true, "has crashed");
+        if ((isUrgent || term == lastTermWithLiveLeader) && term != lastAttemptTerm && isFirstRunningMember(crashed)) {
+            lastAttemptTerm = term;
+            replaceLeader(leader, _ -> true, "has crashed");
         }
         return isUrgent;
     }
@@ -82,21 +83,21 @@ final class EarlyRaftElection {
                 .toList();
     }
 
-    private boolean isFirstExcept(List<HostAndPort> crashed) {
-        return group.members().stream()
+    private boolean isFirstRunningMember(List<HostAndPort> crashed) {
+        return group.memberAddresses().stream()
                 .filter(member -> !crashed.contains(member))
                 .limit(1)
-                .anyMatch(group.self()::equals);
+                .anyMatch(group.selfAddress()::equals);
     }
 
-    private void replace(HostAndPort leader, Predicate<HostAndPort> isSuitable, String reason) {
+    private void replaceLeader(HostAndPort leader, Predicate<HostAndPort> isSuitable, String reason) {
         Thread.ofVirtual().name("election").start(() -> {
             try {
                 group.startElection(leader, isSuitable)
-                        .ifPresent(candidate -> events.notice(
+                        .ifPresent(candidate -> events.logNotice(
                                 "the sentinels' leader " + leader + " " + reason + ", electing " + candidate));
             } catch (IOException closing) {
-                events.notice("cannot start an election: " + closing.getMessage());
+                events.logNotice("cannot start an election: " + closing.getMessage());
             }
         });
     }

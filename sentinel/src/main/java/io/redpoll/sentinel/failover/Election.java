@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class Election {
     public static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
-    private static final int ATTEMPTS = 3;
+    private static final int ATTEMPTS_MAX = 3;
 
     /// What the coordinator knows. No method waits.
     public interface Coordinator {
@@ -113,7 +113,7 @@ public final class Election {
     private PromiseReply winner = PromiseReply.getDefaultInstance();
 
     /// The shard after the appointment.
-    private Shard appointed;
+    private Shard shardAfterAppointment;
 
     private long leaseExpiryNs;
     private @Nullable Result result;
@@ -131,8 +131,8 @@ public final class Election {
         this.events = events;
         this.clock = clock;
         this.candidacy = candidacy;
-        this.appointed = shard;
-        this.ballot = Ballot.by(coordinator.id(), shard, 1 + highestEpoch(shard, coordinator));
+        this.shardAfterAppointment = shard;
+        this.ballot = Ballot.forSentinel(coordinator.id(), shard, 1 + highestEpoch(shard, coordinator));
         this.promises = askForPromises();
     }
 
@@ -159,8 +159,8 @@ public final class Election {
     }
 
     /// The versions of the shard that this election keeps on the heap.
-    List<Shard> keptShards() {
-        return List.of(ballot.shard(), appointed);
+    List<Shard> retainedShardVersions() {
+        return List.of(ballot.shard(), shardAfterAppointment);
     }
 
     /// Null until the election is over.
@@ -171,23 +171,23 @@ public final class Election {
     /// Takes the next step, if it is due.
     public void tick() {
         if (phase == Phase.PROMISING && promises.areCollected()) {
-            count();
+            evaluatePromises();
         }
         if (phase == Phase.FENCING
                 && (candidacy.isForced() || clock.nowNs() - leaseExpiryNs >= 0 || promises.haveMastersStopped())) {
-            lead();
+            promoteWinner();
         }
         if (phase == Phase.FENCING) {
             promises.askReturnedMasters();
         }
     }
 
-    private void count() {
+    private void evaluatePromises() {
         replies = promises.replies();
         long nextEpoch = ballot.nextEpoch(replies);
         if (nextEpoch == 0) {
-            appoint();
-        } else if (attempts < ATTEMPTS) {
+            proposeAppointment();
+        } else if (attempts < ATTEMPTS_MAX) {
             ballot = new Ballot(ballot.shard(), nextEpoch, ballot.coordinator());
             promises = askForPromises();
         } else {
@@ -195,53 +195,56 @@ public final class Election {
         }
     }
 
-    private void appoint() {
-        var outcome = ballot.count(replies, candidacy);
+    private void proposeAppointment() {
+        var outcome = ballot.countVotes(replies, candidacy);
         if (outcome.winner() == null) {
             fail(outcome.reason());
             return;
         }
         winner = outcome.winner();
-        if (!chosen().equals(ballot.shard().master())) {
-            events.publish("+selected-slave", ballot.shard(), chosen());
+        if (!winnerNode().equals(ballot.shard().master())) {
+            events.publish("+selected-slave", ballot.shard(), winnerNode());
         }
         long renewedAtNs = clock.nowNs() - TimeUnit.MILLISECONDS.toNanos(winner.getMasterSilenceMs());
         phase = Phase.REQUESTING;
-        transport.propose(ballot.appointment(winner), appointment -> committed(appointment, renewedAtNs));
+        transport.propose(
+                ballot.appointmentEntry(winner), appointment -> onAppointmentOutcome(appointment, renewedAtNs));
     }
 
-    private NodeEntry chosen() {
+    private NodeEntry winnerNode() {
         return ballot.shard().node(winner.getNodeId()).orElseThrow();
     }
 
-    private void committed(ControlOutcome appointment, long renewedAtNs) {
+    private void onAppointmentOutcome(ControlOutcome appointment, long renewedAtNs) {
         var before = ballot.shard();
-        appointed = coordinator.state().shard(before.name()).orElse(before);
+        shardAfterAppointment = coordinator.state().shard(before.name()).orElse(before);
         if (appointment.getAccepted()) {
-            promises.askTheOthers();
+            promises.askRemainingNodes();
             leaseExpiryNs = coordinator.leaseExpiryNs(before, renewedAtNs);
             phase = Phase.FENCING;
-        } else if (appointed.epoch() == before.epoch()
-                && appointed.entry().getVotersVersion() != before.entry().getVotersVersion()) {
+        } else if (shardAfterAppointment.epoch() == before.epoch()
+                && shardAfterAppointment.entry().getVotersVersion()
+                        != before.entry().getVotersVersion()) {
             // The promises still hold, and may be enough for the new voters, too.
-            ballot = new Ballot(appointed, ballot.epoch(), ballot.coordinator());
-            appoint();
+            ballot = new Ballot(shardAfterAppointment, ballot.epoch(), ballot.coordinator());
+            proposeAppointment();
         } else {
             fail("the group refused the new master: " + appointment.getReason());
         }
     }
 
-    private void lead() {
+    private void promoteWinner() {
         var id = winner.getNodeId();
-        var request = ballot.leadRequest(winner, appointed).setLeaseTerms(coordinator.leaseTerms(appointed, id));
-        if (appointed.epoch() == ballot.epoch() && coordinator.grantsLease(appointed, id)) {
+        var request = ballot.leadRequest(winner, shardAfterAppointment)
+                .setLeaseTerms(coordinator.leaseTerms(shardAfterAppointment, id));
+        if (shardAfterAppointment.epoch() == ballot.epoch() && coordinator.grantsLease(shardAfterAppointment, id)) {
             request.setLease(winner.getLease());
         }
-        if (!appointed.plain()) {
+        if (!shardAfterAppointment.isStandalone()) {
             request.setMap(coordinator.state().map());
         }
         phase = Phase.REQUESTING;
-        transport.lead(ballot.shard(), chosen(), request.build(), this::onLeadReply);
+        transport.lead(ballot.shard(), winnerNode(), request.build(), this::onLeadReply);
     }
 
     /// Clients are notified when the new master is active, not when it is appointed.
@@ -253,20 +256,21 @@ public final class Election {
         var replicas = replies.stream()
                 .filter(PromiseReply::getGranted)
                 .flatMap(granted -> ballot.shard().node(granted.getNodeId()).stream())
-                .filter(node -> !node.equals(chosen()))
+                .filter(node -> !node.equals(winnerNode()))
                 .toList();
-        var installed = Installed.newBuilder().setShard(appointed.name()).setEpoch(ballot.epoch());
+        var installed =
+                Installed.newBuilder().setShard(shardAfterAppointment.name()).setEpoch(ballot.epoch());
         transport.propose(
                 ControlEntry.newBuilder().setInstalled(installed),
-                _ -> end(new Result(chosen(), ballot.epoch(), replicas, "")));
+                _ -> finish(new Result(winnerNode(), ballot.epoch(), replicas, "")));
     }
 
     private void fail(String reason) {
-        end(new Result(null, 0, List.of(), reason));
+        finish(new Result(null, 0, List.of(), reason));
     }
 
-    private void end(Result reached) {
+    private void finish(Result finalResult) {
         phase = Phase.OVER;
-        result = reached;
+        result = finalResult;
     }
 }

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 /// Runs each [Election] on the caller's thread, with the state and the connections of this sentinel. Safe for any
 /// thread.
 final class Elections implements Election.Coordinator {
-    private static final int LEAD_MS_MAX = 3_000;
+    private static final int PROMOTE_TIMEOUT_MS = 3_000;
     private static final int SMALL_SHARD_BYTES = 1 << 10;
 
     private final ControlGroup group;
@@ -45,11 +45,11 @@ final class Elections implements Election.Coordinator {
     private final LeaseGrants leases;
     private final Events events;
     private final MonotonicClock clock;
-    private final String coordinator;
+    private final String coordinatorId;
 
     /// The unanswered requests for promises, by shard, node id and address. A later one cancels the earlier one,
     /// so that they cannot pile up for a node that does not answer.
-    private final Map<List<String>, Context.CancellableContext> openPromises = new ConcurrentHashMap<>();
+    private final Map<List<String>, Context.CancellableContext> pendingPromiseCalls = new ConcurrentHashMap<>();
 
     Elections(
             ControlGroup group,
@@ -58,14 +58,14 @@ final class Elections implements Election.Coordinator {
             LeaseGrants leases,
             Events events,
             MonotonicClock clock,
-            String coordinator) {
+            String coordinatorId) {
         this.group = group;
         this.channels = channels;
         this.health = health;
         this.leases = leases;
         this.events = events;
         this.clock = clock;
-        this.coordinator = coordinator;
+        this.coordinatorId = coordinatorId;
     }
 
     /// Returns when the group has shown that it can commit an appointment. Call it before an election that would
@@ -77,18 +77,19 @@ final class Elections implements Election.Coordinator {
     }
 
     /// Why the nodes that answer could not replace a silent master, by their last status; empty if they could.
-    Optional<String> obstacle(Shard shard) {
+    Optional<String> failoverObstacle(Shard shard) {
         if (!leases.stopsWhenCutOff(shard)) {
             return Optional.of("its master is silent, and in a cluster of two nodes it may still accept writes;"
                     + " cluster-cli failover --force NODE makes the replica lead");
         }
         var expected = shard.nodes().stream()
                 .map(node -> health.of(node, shard))
-                .filter(verdict -> !verdict.down())
+                .filter(verdict -> !verdict.isDown())
                 .flatMap(verdict -> Stream.ofNullable(verdict.observation()))
                 .map(observation -> expectedPromise(observation.status()))
                 .toList();
-        var outcome = Ballot.by(coordinator, shard, shard.epoch() + 1).count(expected, Ballot.Candidacy.OPEN);
+        var outcome =
+                Ballot.forSentinel(coordinatorId, shard, shard.epoch() + 1).countVotes(expected, Ballot.Candidacy.OPEN);
         return outcome.winner() == null ? Optional.of(outcome.reason()) : Optional.empty();
     }
 
@@ -115,31 +116,31 @@ final class Elections implements Election.Coordinator {
                 throw new IOException("this sentinel is shutting down");
             }
             var now = group.state().shard(shard.name()).orElse(null);
-            if (now == null || isObsolete(shard, election.keptShards(), election.epoch(), now)) {
+            if (now == null || isObsolete(shard, election.retainedShardVersions(), election.epoch(), now)) {
                 throw new IOException("the master was removed or has changed during the election");
             }
-            requests.deliverReply();
+            requests.deliverNextReply();
         }
         return Objects.requireNonNull(election.result());
     }
 
     /// Whether to give up an election. A master can claim a lease of weeks, so elections would pile up, each with
     /// nodes that no longer count towards the limits of the state.
-    static boolean isObsolete(Shard atStart, List<Shard> kept, long electionEpoch, Shard now) {
-        return now.epoch() < atStart.epoch()
-                || now.epoch() > electionEpoch
-                || isMuchLarger(atStart, now)
-                || kept.stream().anyMatch(later -> isMuchLarger(later, now));
+    static boolean isObsolete(Shard atStart, List<Shard> retainedVersions, long electionEpoch, Shard current) {
+        return current.epoch() < atStart.epoch()
+                || current.epoch() > electionEpoch
+                || isMuchLarger(atStart, current)
+                || retainedVersions.stream().anyMatch(later -> isMuchLarger(later, current));
     }
 
-    static boolean isMuchLarger(Shard kept, Shard now) {
-        return kept.nodes().size() > 2 * now.nodes().size() + 1
-                || kept.entry().getSerializedSize() > 2 * now.entry().getSerializedSize() + SMALL_SHARD_BYTES;
+    static boolean isMuchLarger(Shard retained, Shard current) {
+        return retained.nodes().size() > 2 * current.nodes().size() + 1
+                || retained.entry().getSerializedSize() > 2 * current.entry().getSerializedSize() + SMALL_SHARD_BYTES;
     }
 
     @Override
     public String id() {
-        return coordinator;
+        return coordinatorId;
     }
 
     @Override
@@ -149,7 +150,7 @@ final class Elections implements Election.Coordinator {
 
     @Override
     public boolean isDown(NodeEntry node, Shard shard) {
-        return health.of(node, shard).down();
+        return health.of(node, shard).isDown();
     }
 
     @Override
@@ -164,7 +165,7 @@ final class Elections implements Election.Coordinator {
 
     @Override
     public long leaseExpiryNs(Shard before, long renewedAtNs) {
-        return leases.expiryNs(before, renewedAtNs);
+        return leases.formerLeasesExpiryNs(before, renewedAtNs);
     }
 
     @Override
@@ -184,11 +185,11 @@ final class Elections implements Election.Coordinator {
 
     /// The requests of one election. Only promises are requested in parallel.
     private final class Requests implements Election.Transport {
-        private final Thread owner = Thread.currentThread();
+        private final Thread electionThread = Thread.currentThread();
         private final Queue<Step> steps = new ConcurrentLinkedQueue<>();
 
         /// Passes on the next reply, if there is one within a tick.
-        void deliverReply() throws IOException {
+        void deliverNextReply() throws IOException {
             if (steps.isEmpty()) {
                 clock.parkNs(this, Election.TICK_NS);
             }
@@ -207,33 +208,33 @@ final class Elections implements Election.Coordinator {
                 Consumer<@Nullable PromiseReply> callback) {
             var recipient = List.of(shard.name(), node.getId(), node.getHost() + ":" + node.getPort());
             var call = Context.ROOT.withCancellation();
-            var outdated = openPromises.put(recipient, call);
+            var outdated = pendingPromiseCalls.put(recipient, call);
             if (outdated != null) {
                 outdated.close();
             }
             Thread.ofVirtual().name("promise of " + node.getId()).start(call.wrap(() -> {
                 Step step = () -> callback.accept(null);
                 try {
-                    var reply = channels.node(shard, node, timeoutMs).promise(request);
+                    var reply = channels.nodeStub(shard, node, timeoutMs).promise(request);
                     step = () -> callback.accept(reply);
                 } catch (StatusRuntimeException unanswered) {
                     // The election does without this node, or fails.
                 } finally {
-                    openPromises.remove(recipient, call);
+                    pendingPromiseCalls.remove(recipient, call);
                     steps.add(step);
-                    LockSupport.unpark(owner);
+                    LockSupport.unpark(electionThread);
                 }
             }));
         }
 
         @Override
         public void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback) {
-            steps.add(() -> callback.accept(lead(shard, node, request)));
+            steps.add(() -> callback.accept(sendLeadRequest(shard, node, request)));
         }
 
-        private LeadReply lead(Shard shard, NodeEntry node, LeadRequest request) {
+        private LeadReply sendLeadRequest(Shard shard, NodeEntry node, LeadRequest request) {
             try {
-                return channels.node(shard, node, LEAD_MS_MAX).lead(request);
+                return channels.nodeStub(shard, node, PROMOTE_TIMEOUT_MS).lead(request);
             } catch (StatusRuntimeException unanswered) {
                 return LeadReply.newBuilder()
                         .setReason(PeerErrors.describe(unanswered))

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
 public final class FailoverCounts {
     private final LongSupplier nowMs;
     private final Map<String, LongAdder> failovers = new ConcurrentHashMap<>();
-    private final Map<String, Long> lastMs = new ConcurrentHashMap<>();
+    private final Map<String, Long> lastFailoverMsByShard = new ConcurrentHashMap<>();
     private final LongAdder handOvers = new LongAdder();
     private final LongAdder failedHandOvers = new LongAdder();
 
@@ -20,18 +20,18 @@ public final class FailoverCounts {
         this.nowMs = nowMs;
     }
 
-    void failedOver(String shard) {
-        lastMs.put(shard, nowMs.getAsLong());
+    void recordFailover(String shard) {
+        lastFailoverMsByShard.put(shard, nowMs.getAsLong());
         failovers.computeIfAbsent(shard, added -> new LongAdder()).increment();
     }
 
-    void keepShardsOf(ControlState state) {
-        lastMs.keySet().removeIf(name -> state.shard(name).isEmpty());
+    void forgetRemovedShards(ControlState state) {
+        lastFailoverMsByShard.keySet().removeIf(name -> state.shard(name).isEmpty());
         failovers.keySet().removeIf(name -> state.shard(name).isEmpty());
     }
 
-    void handedOver(boolean isDone) {
-        (isDone ? handOvers : failedHandOvers).increment();
+    void recordHandOver(boolean hasSucceeded) {
+        (hasSucceeded ? handOvers : failedHandOvers).increment();
     }
 
     /// How often a shard got a new master because the old one had failed.
@@ -44,7 +44,7 @@ public final class FailoverCounts {
 
     /// The time of the shard's last failover, in milliseconds since 1970; 0 if there was none.
     public long lastFailoverMs(String shard) {
-        return lastMs.getOrDefault(shard, 0L);
+        return lastFailoverMsByShard.getOrDefault(shard, 0L);
     }
 
     /// How often a shard got a new master on request of an operator, or of a master that was shutting down.

@@ -16,20 +16,21 @@ import org.jspecify.annotations.Nullable;
 /// complete data.
 ///
 /// @param successor the new master; null if there is none
-/// @param text describes which writes may be lost or, if there is no successor, why there is none
-record ForcedMasterSelection(@Nullable NodeEntry successor, String text) {
+/// @param explanation describes which writes may be lost or, if there is no successor, why there is none
+record ForcedMasterSelection(@Nullable NodeEntry successor, String explanation) {
     /// @param answers replies of the shard's nodes, by id, without nodes that do not answer
-    /// @param wanted id of the requested node; null for the best one except the master
-    static ForcedMasterSelection of(Shard shard, Map<String, StatusReply> answers, @Nullable String wanted) {
+    /// @param requestedNodeId id of the requested node; null for the best one except the master
+    static ForcedMasterSelection of(Shard shard, Map<String, StatusReply> answers, @Nullable String requestedNodeId) {
         var best = answers.values().stream()
-                .filter(status -> wanted != null
+                .filter(status -> requestedNodeId != null
                         || !status.getNodeId().equals(shard.master().getId()))
-                .max(Comparator.<StatusReply, Boolean>comparing(status -> !shard.isUnrelated(status.getShardId()))
+                .max(Comparator.<StatusReply, Boolean>comparing(
+                                status -> !shard.isUnrelatedShardId(status.getShardId()))
                         .thenComparing(StatusReply::getCaughtUp)
                         .thenComparing(status -> status.getKeys() > 0)
                         .thenComparing(StatusReply::getPosition, MasterSelection.BY_POSITION)
-                        .thenComparingInt(status -> ReplicaPriority.preference(ReplicaPriority.of(status))));
-        var id = wanted == null ? best.map(StatusReply::getNodeId).orElse("") : wanted;
+                        .thenComparingInt(status -> ReplicaPriority.preferenceRank(ReplicaPriority.of(status))));
+        var id = requestedNodeId == null ? best.map(StatusReply::getNodeId).orElse("") : requestedNodeId;
         var successor = shard.node(id);
         var status = answers.get(id);
         if (successor.isEmpty() || status == null) {
@@ -37,13 +38,14 @@ record ForcedMasterSelection(@Nullable NodeEntry successor, String text) {
                     null,
                     successor.map(node -> address(node) + " does not answer").orElse("no replica answers"));
         }
-        var objection = refusal(successor.get(), status, best.orElse(status));
+        var objection = refusalReason(successor.get(), status, best.orElse(status));
         return objection
                 .map(reason -> new ForcedMasterSelection(null, reason))
-                .orElseGet(() -> new ForcedMasterSelection(successor.get(), loss(shard, answers, status)));
+                .orElseGet(
+                        () -> new ForcedMasterSelection(successor.get(), describeLostWrites(shard, answers, status)));
     }
 
-    private static Optional<String> refusal(NodeEntry node, StatusReply status, StatusReply best) {
+    private static Optional<String> refusalReason(NodeEntry node, StatusReply status, StatusReply best) {
         var other = best.getHost() + ":" + best.getPort();
         if (best.getCaughtUp() && !status.getCaughtUp()) {
             return Optional.of(address(node) + " does not have all data of the shard, and " + other + " has");
@@ -54,7 +56,7 @@ record ForcedMasterSelection(@Nullable NodeEntry successor, String text) {
         return Optional.empty();
     }
 
-    private static String loss(Shard shard, Map<String, StatusReply> answers, StatusReply chosen) {
+    private static String describeLostWrites(Shard shard, Map<String, StatusReply> answers, StatusReply chosen) {
         var losses = new ArrayList<String>();
         if (!chosen.getCaughtUp()) {
             losses.add("the data of " + chosen.getHost() + ":" + chosen.getPort()
@@ -66,13 +68,13 @@ record ForcedMasterSelection(@Nullable NodeEntry successor, String text) {
                 losses.add("writes that only " + address(node) + " has are lost, and it does not answer");
             } else if (MasterSelection.BY_POSITION.compare(status.getPosition(), chosen.getPosition()) > 0) {
                 losses.add("writes that only " + address(node) + " has are lost: its journal reaches further, to "
-                        + position(status) + " instead of " + position(chosen));
+                        + describePosition(status) + " instead of " + describePosition(chosen));
             }
         }
         return String.join("; ", losses);
     }
 
-    private static String position(StatusReply status) {
+    private static String describePosition(StatusReply status) {
         return "byte " + status.getPosition().getOffset() + " of epoch "
                 + status.getPosition().getEpoch();
     }

@@ -36,9 +36,9 @@ final class HandOver {
     /// How long to wait until another election or hand-over of the same shard has ended.
     static final int LOCK_WAIT_MS_MAX = 5_000;
 
-    private static final int PAUSE_MS = 2_000;
+    private static final int WRITE_PAUSE_MS = 2_000;
     private static final int CATCH_UP_MS_MAX = 1_500;
-    private static final int ANSWER_MS_MAX = 500;
+    private static final int REPLY_TIMEOUT_MS = 500;
 
     /// `replica-priority` decides only among replicas that are at most this many bytes behind the best one.
     private static final long CATCH_UP_BYTES_MAX = 1 << 20;
@@ -49,8 +49,8 @@ final class HandOver {
     private final MonotonicClock clock;
 
     private @Nullable NodeEntry successor;
-    private String obstacle = "";
-    private String loss = "";
+    private String failureReason = "";
+    private String lossWarning = "";
 
     HandOver(Supplier<ControlState> state, RpcChannels channels, HandOverRequest request, MonotonicClock clock) {
         this.state = state;
@@ -60,54 +60,55 @@ final class HandOver {
     }
 
     /// Whether the shard already has the requested master.
-    boolean isDone(Shard shard) {
+    boolean isAlreadyDone(Shard shard) {
         boolean isMaster = shard.master().getId().equals(request.getNodeId());
-        return isMaster == isWanted() && (!request.getForce() || isActiveMaster(shard, shard.master(), shard.epoch()));
+        return isMaster == isPromotionRequest()
+                && (!request.getForce() || isActiveMaster(shard, shard.master(), shard.epoch()));
     }
 
     /// Whether the master in the map is active. It is not if it cannot win an election; an operator then forces its
     /// promotion.
     private boolean isActiveMaster(Shard shard, NodeEntry master, long epoch) {
-        return status(shard, master)
+        return fetchStatus(shard, master)
                 .filter(status -> Diagnosis.activeEpoch(status) >= epoch)
                 .isPresent();
     }
 
-    private boolean isWanted() {
+    private boolean isPromotionRequest() {
         return request.getGoal() == HandOverGoal.TO_LEAD;
     }
 
-    boolean prepare(Shard shard) {
+    boolean tryPrepare(Shard shard) {
         if (request.getForce()) {
-            return prepareForced(shard);
+            return tryPrepareForced(shard);
         }
-        if (shard.plain() && hasDivergedReplica(shard)) {
-            obstacle = "NOGOODSLAVE a replica has other data after a manual REPLICAOF, try again";
+        if (shard.isStandalone() && hasDivergedReplica(shard)) {
+            failureReason = "NOGOODSLAVE a replica has other data after a manual REPLICAOF, try again";
             return false;
         }
-        successor = choose(shard).orElse(null);
+        successor = chooseSuccessor(shard).orElse(null);
         if (successor == null) {
-            obstacle = "NOGOODSLAVE No suitable replica to promote";
+            failureReason = "NOGOODSLAVE No suitable replica to promote";
             return false;
         }
-        if (shard.strictReplicas() > 0 && countComplete(shard) < shard.votesNeeded()) {
-            obstacle = "replication-mode strict: too few nodes answer for an election, so the master stays";
+        if (shard.strictReplicas() > 0 && countCaughtUpVoters(shard) < shard.votesNeeded()) {
+            failureReason = "replication-mode strict: too few nodes answer for an election, so the master stays";
             return false;
         }
-        makeFollow(shard, successor);
+        ensureFollowsMaster(shard, successor);
         try {
-            var pause = channels.node(shard, shard.master(), ANSWER_MS_MAX)
+            var pause = channels.nodeStub(shard, shard.master(), REPLY_TIMEOUT_MS)
                     .pause(PauseRequest.newBuilder()
                             .setEpoch(shard.epoch())
-                            .setMilliseconds(PAUSE_MS)
+                            .setMilliseconds(WRITE_PAUSE_MS)
                             .build());
             if (!pause.getPaused()) {
-                obstacle = "the master does not pause: " + pause.getReason();
+                failureReason = "the master does not pause: " + pause.getReason();
                 return false;
             }
             return awaitCatchUp(shard, successor, pause.getPosition());
         } catch (StatusRuntimeException unanswered) {
-            obstacle = "the master does not answer: " + PeerErrors.describe(unanswered);
+            failureReason = "the master does not answer: " + PeerErrors.describe(unanswered);
             return false;
         }
     }
@@ -115,53 +116,53 @@ final class HandOver {
     /// Such a replica would win the election by its epoch. The supervisor soon makes it follow the master again.
     private boolean hasDivergedReplica(Shard shard) {
         return shard.epoch() > 0
-                && statuses(shard, shard.replicas().stream()).values().stream()
+                && fetchStatuses(shard, shard.replicas().stream()).values().stream()
                         .anyMatch(status -> Diagnosis.dataEpoch(status) > shard.epoch());
     }
 
     /// Right after a failover, `parallel-syncs` may have kept a replica from following the new master so far.
-    private void makeFollow(Shard shard, NodeEntry replica) {
-        if (status(shard, replica)
-                .filter(status -> ReplicaReconfiguration.follows(status, shard))
+    private void ensureFollowsMaster(Shard shard, NodeEntry replica) {
+        if (fetchStatus(shard, replica)
+                .filter(status -> ReplicaReconfiguration.followsMaster(status, shard))
                 .isEmpty()) {
             try {
-                var ignored =
-                        channels.node(shard, replica, ANSWER_MS_MAX).follow(ReplicaReconfiguration.request(shard));
+                var ignored = channels.nodeStub(shard, replica, REPLY_TIMEOUT_MS)
+                        .follow(ReplicaReconfiguration.followRequest(shard));
             } catch (StatusRuntimeException unanswered) {
                 // It may follow nevertheless. If not, it does not catch up, which is reported.
             }
         }
     }
 
-    private boolean prepareForced(Shard shard) {
-        var answers = statuses(shard, shard.nodes().stream());
-        var choice = ForcedMasterSelection.of(shard, answers, isWanted() ? request.getNodeId() : null);
+    private boolean tryPrepareForced(Shard shard) {
+        var answers = fetchStatuses(shard, shard.nodes().stream());
+        var choice = ForcedMasterSelection.of(shard, answers, isPromotionRequest() ? request.getNodeId() : null);
         successor = choice.successor();
         if (successor == null) {
-            obstacle = choice.text();
+            failureReason = choice.explanation();
             return false;
         }
-        loss = choice.text();
+        lossWarning = choice.explanation();
         return true;
     }
 
     /// Chooses the successor. Asks the replicas again, because one that was down may have started since the last
     /// heartbeat.
-    private Optional<NodeEntry> choose(Shard shard) {
+    private Optional<NodeEntry> chooseSuccessor(Shard shard) {
         var asked = shard.replicas().stream()
-                .filter(replica -> !isWanted() || replica.getId().equals(request.getNodeId()));
-        var candidates = statuses(shard, asked).values().stream()
+                .filter(replica -> !isPromotionRequest() || replica.getId().equals(request.getNodeId()));
+        var candidates = fetchStatuses(shard, asked).values().stream()
                 .filter(StatusReply::getCaughtUp)
-                .filter(status -> !shard.isUnrelated(status.getShardId()))
-                .filter(status -> isWanted() || ReplicaPriority.isEligible(status, shard))
+                .filter(status -> !shard.isUnrelatedShardId(status.getShardId()))
+                .filter(status -> isPromotionRequest() || ReplicaPriority.isEligible(status, shard))
                 .toList();
-        return best(candidates).flatMap(status -> shard.node(status.getNodeId()));
+        return bestCandidate(candidates).flatMap(status -> shard.node(status.getNodeId()));
     }
 
     /// Chooses the replica to promote. Prefers replicas with a complete append-only file, because the others
     /// could not confirm any write in strict mode. The priority decides only among replicas that can catch up while
     /// the master pauses.
-    static Optional<StatusReply> best(Collection<StatusReply> candidates) {
+    static Optional<StatusReply> bestCandidate(Collection<StatusReply> candidates) {
         long furthest = candidates.stream()
                 .mapToLong(status -> status.getPosition().getOffset())
                 .max()
@@ -169,14 +170,14 @@ final class HandOver {
         return candidates.stream()
                 .max(Comparator.<StatusReply, Boolean>comparing(status -> status.getDurableOffset() > 0)
                         .thenComparing(status -> furthest - status.getPosition().getOffset() <= CATCH_UP_BYTES_MAX)
-                        .thenComparingInt(status -> ReplicaPriority.preference(ReplicaPriority.of(status)))
+                        .thenComparingInt(status -> ReplicaPriority.preferenceRank(ReplicaPriority.of(status)))
                         .thenComparingLong(status -> status.getPosition().getOffset()));
     }
 
     /// The replies by id, in the order of the nodes. Asks all at once, because a failover waits for this hand-over.
-    private Map<String, StatusReply> statuses(Shard shard, Stream<NodeEntry> nodes) {
+    private Map<String, StatusReply> fetchStatuses(Shard shard, Stream<NodeEntry> nodes) {
         var calls = nodes.map(node -> CompletableFuture.supplyAsync(
-                        () -> status(shard, node)
+                        () -> fetchStatus(shard, node)
                                 .filter(status -> status.getNodeId().equals(node.getId())),
                         Thread::startVirtualThread))
                 .toList();
@@ -186,7 +187,7 @@ final class HandOver {
     }
 
     /// Asks no node of a shard that was removed or has shrunk, because it does not count towards the limits any more.
-    private Optional<StatusReply> status(Shard shard, NodeEntry node) {
+    private Optional<StatusReply> fetchStatus(Shard shard, NodeEntry node) {
         if (state.get()
                 .shard(shard.name())
                 .filter(now -> !Elections.isMuchLarger(shard, now))
@@ -194,31 +195,35 @@ final class HandOver {
             return Optional.empty();
         }
         try {
-            return Optional.of(channels.node(shard, node, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance()));
+            return Optional.of(
+                    channels.nodeStub(shard, node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance()));
         } catch (StatusRuntimeException unanswered) {
             return Optional.empty();
         }
     }
 
-    private long countComplete(Shard shard) {
-        var voters = shard.voters();
-        return statuses(shard, shard.nodes().stream().filter(node -> voters.contains(node.getId()))).values().stream()
+    private long countCaughtUpVoters(Shard shard) {
+        var voters = shard.voterIds();
+        return fetchStatuses(shard, shard.nodes().stream().filter(node -> voters.contains(node.getId())))
+                .values()
+                .stream()
                 .filter(StatusReply::getCaughtUp)
                 .count();
     }
 
     private boolean awaitCatchUp(Shard shard, NodeEntry node, Position position) {
         long deadline = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(CATCH_UP_MS_MAX);
-        long missing = Long.MAX_VALUE;
+        long missingBytes = Long.MAX_VALUE;
         while (clock.nowNs() - deadline < 0) {
-            var status = channels.node(shard, node, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance());
-            missing = position.getOffset() - status.getPosition().getOffset();
-            if (missing <= 0) {
+            var status = channels.nodeStub(shard, node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
+            missingBytes = position.getOffset() - status.getPosition().getOffset();
+            if (missingBytes <= 0) {
                 return true;
             }
             clock.parkNs(this, TimeUnit.MILLISECONDS.toNanos(2));
         }
-        obstacle = "NOGOODSLAVE the replica still lacks " + missing + " bytes after " + CATCH_UP_MS_MAX + " ms";
+        failureReason =
+                "NOGOODSLAVE the replica still lacks " + missingBytes + " bytes after " + CATCH_UP_MS_MAX + " ms";
         return false;
     }
 
@@ -228,11 +233,11 @@ final class HandOver {
     }
 
     /// Which writes may be lost by a forced change; empty if none.
-    String loss() {
-        return loss;
+    String lossWarning() {
+        return lossWarning;
     }
 
-    String reason(String otherwise) {
-        return obstacle.isEmpty() ? otherwise : obstacle;
+    String failureReasonOr(String fallback) {
+        return failureReason.isEmpty() ? fallback : failureReason;
     }
 }

@@ -45,23 +45,23 @@ final class LeaseGrants implements Leases {
     private final MonotonicClock clock;
 
     /// The ids of the nodes whose request waits for a commit.
-    private final Set<String> asking = ConcurrentHashMap.newKeySet();
+    private final Set<String> nodesAwaitingCommit = ConcurrentHashMap.newKeySet();
 
     /// The ids of the masters whose `cluster-node-timeout` the log has called overridden.
-    private final Set<String> overridden = ConcurrentHashMap.newKeySet();
+    private final Set<String> mastersWarnedOfTimeout = ConcurrentHashMap.newKeySet();
 
     private final ReentrantLock committing = new ReentrantLock();
 
     /// When the last successful commit began.
     @GuardedBy("committing")
-    private long committedFromNs;
+    private long lastCommitBeganNs;
 
     /// When the last lease was granted, by the shard's name.
     @GuardedBy("this")
     private final Map<String, Long> grantedAtNs = new HashMap<>();
 
     @GuardedBy("this")
-    private long ledTerm = NO_TERM;
+    private long leaderTerm = NO_TERM;
 
     /// The latest time of a lease that is not in [#grantedAtNs], such as one of a former leader.
     @GuardedBy("this")
@@ -72,27 +72,27 @@ final class LeaseGrants implements Leases {
         this.health = health;
         this.events = events;
         this.clock = clock;
-        this.committedFromNs = clock.nowNs();
+        this.lastCommitBeganNs = clock.nowNs();
     }
 
     /// Whether this sentinel leads the group. Notes since when it does, so it should be called regularly.
-    synchronized boolean leads() {
+    synchronized boolean checkLeadership() {
         long term = group.term();
-        boolean leads = group.leads() && term == group.term();
-        if (leads && term != ledTerm) {
+        boolean leads = group.isLeader() && term == group.term();
+        if (leads && term != leaderTerm) {
             otherGrantsUntilNs = clock.nowNs();
             grantedAtNs.clear();
-            events.notice("This sentinel is the Raft leader in term " + term);
+            events.logNotice("This sentinel is the Raft leader in term " + term);
         }
-        ledTerm = leads ? term : NO_TERM;
+        leaderTerm = leads ? term : NO_TERM;
         return leads;
     }
 
     /// Forgets removed nodes and shards, and aliases. A master may be monitored again, so the time of its last
     /// lease then counts for all shards that have none.
-    synchronized void forgetRemoved() {
+    synchronized void forgetRemovedShards() {
         var state = group.state();
-        overridden.removeIf(id -> state.node(id).isEmpty());
+        mastersWarnedOfTimeout.removeIf(id -> state.node(id).isEmpty());
         for (var grants = grantedAtNs.entrySet().iterator(); grants.hasNext(); ) {
             var grant = grants.next();
             if (state.shard(grant.getKey()).filter(shard -> !isAlias(shard)).isEmpty()) {
@@ -106,7 +106,7 @@ final class LeaseGrants implements Leases {
     public Optional<LeaseTerms> terms(Shard shard, String nodeId) {
         boolean isMaster = shard.master().getId().equals(nodeId);
         // Outside a cluster, Redis Sentinels may promote a replica, which then could not get a lease.
-        boolean isOnlyForMaster = shard.plain() || shard.nodes().size() > REPLICA_TERMS_NODES_MAX;
+        boolean isOnlyForMaster = shard.isStandalone() || shard.nodes().size() > REPLICA_TERMS_NODES_MAX;
         if ((isOnlyForMaster && !isMaster) || !couldFailOver(shard)) {
             return Optional.empty();
         }
@@ -116,13 +116,14 @@ final class LeaseGrants implements Leases {
 
     /// The terms for a node that becomes the master, whether or not this sentinel still leads the group.
     LeaseTerms termsOfMaster(Shard shard, String nodeId) {
-        if (!isLeased(shard) || !hasQuorum(shard)) {
+        if (!needsLease(shard) || !hasQuorum(shard)) {
             return LeaseTerms.getDefaultInstance();
         }
         logOverriddenTimeout(shard);
         var terms = LeaseTerms.newBuilder().setShardId(shard.id()).setDurationMs(durationMs(shard));
         shard.nodes().stream()
-                .filter(node -> !node.getId().isEmpty() && !node.getId().equals(nodeId) && isSuccessor(node, shard))
+                .filter(node ->
+                        !node.getId().isEmpty() && !node.getId().equals(nodeId) && isPossibleSuccessor(node, shard))
                 .forEach(node -> terms.addSuccessors(node.getId()));
         return terms.build();
     }
@@ -134,21 +135,21 @@ final class LeaseGrants implements Leases {
         boolean hasNoTerms = last != null
                 && last.status().getRole() == Role.MASTER
                 && last.status().getLeaseMs() == 0;
-        return shard.plain() || (isLeased(shard) && !hasNoTerms);
+        return shard.isStandalone() || (needsLease(shard) && !hasNoTerms);
     }
 
     /// Whether the master needs a lease. In a cluster of two nodes, one of them runs the only sentinel, and the other
     /// one could not get a lease whenever that node is down.
-    private boolean isLeased(Shard shard) {
+    private boolean needsLease(Shard shard) {
         var state = group.state();
-        return shard.plain()
+        return shard.isStandalone()
                 || state.map().getNodesCount() > 2
                 || state.sentinels().size() != 1
                 || !state.sentinels().getFirst().getInNode();
     }
 
     private boolean couldFailOver(Shard shard) {
-        return group.leads()
+        return group.isLeader()
                 && group.state().shard(shard.name()).isPresent()
                 && !isAlias(shard)
                 && !health.isMonitoredClusterNode(shard)
@@ -162,24 +163,27 @@ final class LeaseGrants implements Leases {
     /// A new sentinel is a majority of its group of one, but must not keep a master that is cut off accepting
     /// writes.
     private boolean hasQuorum(Shard shard) {
-        return !shard.plain() || group.members().size() >= shard.directives().quorum();
+        return !shard.isStandalone()
+                || group.memberAddresses().size() >= shard.directives().quorum();
     }
 
     /// A new, empty node can only be elected after it has copied the data of the master, which then counts it.
     /// Outside a cluster, a replica that is down may be gone for good, because operators rarely tell the sentinels.
-    private boolean isSuccessor(NodeEntry node, Shard shard) {
+    private boolean isPossibleSuccessor(NodeEntry node, Shard shard) {
         var last = health.lastObservation(node);
         boolean isNew = last != null
                 && !last.status().getCaughtUp()
                 && last.status().getPosition().getEpoch() == 0;
-        return !isNew && !(shard.plain() && health.of(node, shard).down());
+        return !isNew && !(shard.isStandalone() && health.of(node, shard).isDown());
     }
 
     private void logOverriddenTimeout(Shard shard) {
         var master = shard.master();
         int timeoutMs = master.getNodeTimeoutMs();
-        if (timeoutMs != 0 && timeoutMs != shard.directives().downAfterMs() && overridden.add(master.getId())) {
-            events.warn("cluster-node-timeout " + timeoutMs + " of " + master.getHost() + ":" + master.getPort()
+        if (timeoutMs != 0
+                && timeoutMs != shard.directives().downAfterMs()
+                && mastersWarnedOfTimeout.add(master.getId())) {
+            events.logWarning("cluster-node-timeout " + timeoutMs + " of " + master.getHost() + ":" + master.getPort()
                     + " has no effect, because the sentinels have down-after-milliseconds "
                     + shard.directives().downAfterMs() + " for " + shard.name());
         }
@@ -190,8 +194,8 @@ final class LeaseGrants implements Leases {
     }
 
     @Override
-    public boolean grant(String shardName, String nodeId) {
-        if (!mayGrant(shardName, nodeId) || !asking.add(nodeId)) {
+    public boolean tryGrant(String shardName, String nodeId) {
+        if (!mayGrant(shardName, nodeId) || !nodesAwaitingCommit.add(nodeId)) {
             return false;
         }
         try {
@@ -200,13 +204,13 @@ final class LeaseGrants implements Leases {
         } catch (IOException noMajority) {
             return false; // the master asks again
         } finally {
-            asking.remove(nodeId);
+            nodesAwaitingCommit.remove(nodeId);
         }
     }
 
-    /// Like [#grant], if this sentinel has applied an entry that was proposed after the request.
+    /// Like [#tryGrant], if this sentinel has applied an entry that was proposed after the request.
     synchronized boolean grantAfterCommit(String shardName, String nodeId) {
-        if (!leads() || !mayGrant(shardName, nodeId)) {
+        if (!checkLeadership() || !mayGrant(shardName, nodeId)) {
             return false;
         }
         grantedAtNs.put(shardName, clock.nowNs());
@@ -227,10 +231,10 @@ final class LeaseGrants implements Leases {
         long calledAtNs = clock.nowNs();
         committing.lock();
         try {
-            if (committedFromNs - calledAtNs <= 0) {
+            if (lastCommitBeganNs - calledAtNs <= 0) {
                 long fromNs = clock.nowNs();
                 group.catchUp();
-                committedFromNs = fromNs;
+                lastCommitBeganNs = fromNs;
             }
         } finally {
             committing.unlock();
@@ -241,21 +245,21 @@ final class LeaseGrants implements Leases {
     ///
     /// @param shard the shard before the appointment
     /// @param renewedAtNs when the new master last renewed a lease as a replica
-    synchronized long expiryNs(Shard shard, long renewedAtNs) {
+    synchronized long formerLeasesExpiryNs(Shard shard, long renewedAtNs) {
         long nowNs = clock.nowNs();
         // Another leader may have granted a lease until the appointment, and so may this one until it has applied it.
-        boolean isKnown = leads()
+        boolean isKnown = checkLeadership()
                 && group.state()
                         .shard(shard.name())
                         .filter(now -> now.epoch() > shard.epoch())
                         .isPresent();
         long grantAgeNs = isKnown ? nowNs - grantedAtNs.getOrDefault(shard.name(), otherGrantsUntilNs) : 0;
-        return nowNs - Math.min(grantAgeNs, nowNs - renewedAtNs) + TimeUnit.MILLISECONDS.toNanos(longestMs(shard));
+        return nowNs - Math.min(grantAgeNs, nowNs - renewedAtNs) + TimeUnit.MILLISECONDS.toNanos(longestLeaseMs(shard));
     }
 
     /// A master that is cut off has not heard that the duration was shortened. If the last election was interrupted,
     /// that may be another node than the master in the map.
-    private int longestMs(Shard shard) {
+    private int longestLeaseMs(Shard shard) {
         boolean wasPromoted = Diagnosis.wasPromoted(shard, health.lastObservation(shard.master()));
         var possibleMasters = wasPromoted ? List.of(shard.master()) : shard.nodes();
         return possibleMasters.stream()

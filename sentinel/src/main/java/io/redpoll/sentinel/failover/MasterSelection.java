@@ -33,16 +33,18 @@ public final class MasterSelection {
     ///
     /// @param nodes the number of voters
     /// @param votesNeeded how many nodes must answer, so that every acknowledged write is on at least one of them
-    /// @param master the id of the master in the map
+    /// @param masterId the id of the master in the map
     /// @param hadMaster whether the shard has ever had a master
-    /// @param excludes whether replicas with priority 0 are left out; false in strict mode, see [ReplicaPriority]
-    public record Electorate(int nodes, int votesNeeded, String master, boolean hadMaster, boolean excludes) {
+    /// @param excludesPriorityZero whether replicas with priority 0 are left out; false in strict mode, see
+    ///     [ReplicaPriority]
+    public record Electorate(
+            int nodes, int votesNeeded, String masterId, boolean hadMaster, boolean excludesPriorityZero) {
         private boolean isEligible(PromiseReply reply) {
-            return !excludes || ReplicaPriority.of(reply) > 0 || isMaster(reply);
+            return !excludesPriorityZero || ReplicaPriority.of(reply) > 0 || isMaster(reply);
         }
 
         private boolean isMaster(PromiseReply reply) {
-            return reply.getNodeId().equals(master);
+            return reply.getNodeId().equals(masterId);
         }
     }
 
@@ -62,11 +64,11 @@ public final class MasterSelection {
     }
 
     /// The reply of the chosen node; empty if none of them can be the master.
-    public static Optional<PromiseReply> among(Collection<PromiseReply> replies, Electorate electorate) {
+    public static Optional<PromiseReply> chooseAmong(Collection<PromiseReply> replies, Electorate electorate) {
         var granted = replies.stream().filter(PromiseReply::getGranted).toList();
         var order = Comparator.comparing(MasterSelection::positionOfData, BY_POSITION)
                 .thenComparing(electorate::isMaster)
-                .thenComparingInt(reply -> ReplicaPriority.preference(ReplicaPriority.of(reply)))
+                .thenComparingInt(reply -> ReplicaPriority.preferenceRank(ReplicaPriority.of(reply)))
                 .thenComparing(PromiseReply::getNodeId, Comparator.reverseOrder());
         var complete = granted.stream().filter(PromiseReply::getCaughtUp).toList();
         if (!complete.isEmpty()) {

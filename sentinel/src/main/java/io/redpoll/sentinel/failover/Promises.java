@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
 /// The part of an [Election] that asks the nodes to promise one epoch, and keeps their replies.
 final class Promises {
     /// How long an election waits for a node that it can do without.
-    private static final int USUAL_MS_MAX = 1_000;
+    private static final int OPTIONAL_NODE_WAIT_MS = 1_000;
 
     /// How long it waits for a node that it needs, and that is slow but not down.
-    private static final int SLOW_MS_MAX = 10_000;
+    private static final int REQUIRED_NODE_WAIT_MS = 10_000;
 
     private final Ballot ballot;
     private final Shard shard;
@@ -30,13 +30,13 @@ final class Promises {
     private final MonotonicClock clock;
 
     private final Map<String, PromiseReply> replies = new HashMap<>();
-    private final Set<NodeEntry> pending = new HashSet<>();
+    private final Set<NodeEntry> pendingNodes = new HashSet<>();
 
     /// The nodes whose processes had ended when the election began.
-    private final Set<NodeEntry> crashed = new HashSet<>();
+    private final Set<NodeEntry> crashedNodes = new HashSet<>();
 
     private boolean isMasterAsked;
-    private long askedAtNs;
+    private long lastRequestAtNs;
 
     /// Asks the nodes that are not down, and the node that must win, because it may have started again since the
     /// last heartbeat.
@@ -54,10 +54,10 @@ final class Promises {
         this.transport = transport;
         this.events = events;
         this.clock = clock;
-        shard.nodes().stream().filter(coordinator::hasCrashed).forEach(crashed::add);
+        shard.nodes().stream().filter(coordinator::hasCrashed).forEach(crashedNodes::add);
         shard.nodes().stream()
-                .filter(node -> node.getId().equals(candidacy.node()) || !isDown(node))
-                .forEach(node -> ask(node, SLOW_MS_MAX));
+                .filter(node -> node.getId().equals(candidacy.requiredNodeId()) || !isDown(node))
+                .forEach(node -> requestPromise(node, REQUIRED_NODE_WAIT_MS));
     }
 
     private boolean isDown(NodeEntry node) {
@@ -67,25 +67,25 @@ final class Promises {
     /// Whether the election need not wait for more replies. A master that answers again meanwhile is asked as well, so
     /// that it can stay the master.
     boolean areCollected() {
-        if (!pending.isEmpty() && (hasAskedRecently() || needsSlowNode())) {
+        if (!pendingNodes.isEmpty() && (hasAskedRecently() || needsSlowNode())) {
             return false;
         }
         if (!isMasterAsked && !isDown(shard.master())) {
-            ask(shard.master(), SLOW_MS_MAX);
+            requestPromise(shard.master(), REQUIRED_NODE_WAIT_MS);
             return false;
         }
         return true;
     }
 
     private boolean hasAskedRecently() {
-        return clock.nowNs() - askedAtNs < TimeUnit.MILLISECONDS.toNanos(USUAL_MS_MAX);
+        return clock.nowNs() - lastRequestAtNs < TimeUnit.MILLISECONDS.toNanos(OPTIONAL_NODE_WAIT_MS);
     }
 
     /// The master is needed because it has the most data. Other nodes are needed if there is no winner without them.
     private boolean needsSlowNode() {
-        var winner = ballot.count(replies.values(), candidacy).winner();
-        boolean hasWinner = winner != null && !shard.isUnrelated(winner.getShardId());
-        return pending.stream()
+        var winner = ballot.countVotes(replies.values(), candidacy).winner();
+        boolean hasWinner = winner != null && !shard.isUnrelatedShardId(winner.getShardId());
+        return pendingNodes.stream()
                 .filter(node -> !isDown(node))
                 .anyMatch(node -> !hasWinner || (node.equals(shard.master()) && !candidacy.isForced()));
     }
@@ -96,37 +96,38 @@ final class Promises {
 
     /// Asks the nodes that have not answered. That makes a master step down, so call it only once another one is
     /// appointed.
-    void askTheOthers() {
-        shard.nodes().stream().filter(this::isUnasked).forEach(node -> ask(node, USUAL_MS_MAX));
+    void askRemainingNodes() {
+        shard.nodes().stream().filter(this::isUnasked).forEach(node -> requestPromise(node, OPTIONAL_NODE_WAIT_MS));
     }
 
-    /// Asks the former masters that have returned since [#askTheOthers()], so that nobody waits for their leases.
+    /// Asks the former masters that have returned since [#askRemainingNodes()], so that nobody waits for their
+    /// leases.
     void askReturnedMasters() {
         if (!hasAskedRecently()) {
             possibleMasters().stream()
                     .filter(node -> isUnasked(node) && !isDown(node))
-                    .forEach(node -> ask(node, USUAL_MS_MAX));
+                    .forEach(node -> requestPromise(node, OPTIONAL_NODE_WAIT_MS));
         }
     }
 
     private boolean isUnasked(NodeEntry node) {
-        return !replies.containsKey(node.getId()) && !pending.contains(node);
+        return !replies.containsKey(node.getId()) && !pendingNodes.contains(node);
     }
 
-    private void ask(NodeEntry node, int timeoutMs) {
-        pending.add(node);
+    private void requestPromise(NodeEntry node, int timeoutMs) {
+        pendingNodes.add(node);
         isMasterAsked |= node.equals(shard.master());
-        askedAtNs = clock.nowNs();
-        transport.promise(shard, node, ballot.promiseRequest(), timeoutMs, reply -> take(node, reply));
+        lastRequestAtNs = clock.nowNs();
+        transport.promise(shard, node, ballot.promiseRequest(), timeoutMs, reply -> onReply(node, reply));
     }
 
-    private void take(NodeEntry node, @Nullable PromiseReply reply) {
-        pending.remove(node);
+    private void onReply(NodeEntry node, @Nullable PromiseReply reply) {
+        pendingNodes.remove(node);
         if (reply == null) {
             return;
         }
         if (!reply.getGranted()) {
-            events.notice(node.getHost() + ":" + node.getPort() + " does not promise epoch " + ballot.epoch() + ": "
+            events.logNotice(node.getHost() + ":" + node.getPort() + " does not promise epoch " + ballot.epoch() + ": "
                     + reply.getReason());
         }
         if (reply.getNodeId().equals(node.getId())) {
@@ -150,7 +151,7 @@ final class Promises {
     private boolean hasStopped(NodeEntry node) {
         var reply = replies.get(node.getId());
         return (reply != null && reply.getPromisedEpoch() >= ballot.epoch())
-                || crashed.contains(node)
+                || crashedNodes.contains(node)
                 || coordinator.hasCrashed(node);
     }
 }

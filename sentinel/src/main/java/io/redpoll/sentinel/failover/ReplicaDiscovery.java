@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 ///
 /// A container without a volume has a new id after each restart. Such a node is found at the address of the old one.
 final class ReplicaDiscovery {
-    private static final int ANSWER_MS_MAX = 1_000;
+    private static final int REPLY_TIMEOUT_MS = 1_000;
     private static final int REPLICAS_MAX = 256;
     private static final int WARNINGS_MAX = 4096;
 
@@ -53,7 +53,7 @@ final class ReplicaDiscovery {
     private final MonotonicClock clock;
 
     /// The hash codes of the warnings that were logged.
-    private final Set<Integer> warnings = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> loggedWarningHashes = ConcurrentHashMap.newKeySet();
 
     ReplicaDiscovery(
             ControlGroup group,
@@ -70,27 +70,29 @@ final class ReplicaDiscovery {
         this.clock = clock;
     }
 
-    /// Changes when the addresses do that [#explore] would look at. Does not block.
+    /// Changes when the addresses do that [#discoverNodes] would look at. Does not block.
     int candidatesHash(Shard shard) {
         var master = shard.master();
         return master.getId().isEmpty() && health.lastObservation(master) != null
                 ? master.hashCode()
-                : health.info(master).replicasHash();
+                : health.replicationInfo(master).replicasHash();
     }
 
-    /// Sends requests and waits for the replies, so it must not run on the event loop. After [#ANSWER_MS_MAX], it asks
-    /// no further replica.
+    /// Sends requests and waits for the replies, so it must not run on the event loop. After [#REPLY_TIMEOUT_MS],
+    /// it asks no further replica.
     ///
     /// @param wasSlow whether that happened the last time, so that other replicas should come first now
     /// @return whether it has taken that long
-    boolean explore(Shard shard, boolean wasSlow) throws IOException {
-        long dueNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(ANSWER_MS_MAX);
+    boolean discoverNodes(Shard shard, boolean wasSlow) throws IOException {
+        long dueNs = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(REPLY_TIMEOUT_MS);
         BooleanSupplier isSlow = () -> clock.nowNs() - dueNs >= 0;
         if (shard.master().getId().isEmpty()) {
-            meetMaster(shard);
+            identifyMaster(shard);
             return isSlow.getAsBoolean();
         }
-        infoRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.notice(shard.name() + ": " + text));
+        infoPermissionRefusal(shard)
+                .filter(this::isNewWarning)
+                .ifPresent(text -> events.logNotice(shard.name() + ": " + text));
         var addresses = new ArrayList<>(listedReplicas(shard));
         if (wasSlow) {
             Collections.shuffle(addresses);
@@ -99,45 +101,48 @@ final class ReplicaDiscovery {
             boolean known = shard.nodes().stream()
                     .anyMatch(node -> node.getHost().equals(address.getHost())
                             && node.getPort() == address.getPort()
-                            && !health.of(node, shard).down());
+                            && !health.of(node, shard).isDown());
             if (!known && !isSlow.getAsBoolean()) {
-                meetReplica(shard, address);
+                identifyReplica(shard, address);
             }
         }
         for (var node : shard.nodes()) {
             if (health.isReplaced(node) && authority.apply(shard) != Authority.NONE && !isSlow.getAsBoolean()) {
-                meetReplacement(shard, node, isSlow);
+                handleReplacementNode(shard, node, isSlow);
             }
         }
         return isSlow.getAsBoolean();
     }
 
     private boolean isNewWarning(String text) {
-        if (warnings.size() >= WARNINGS_MAX) {
-            warnings.clear();
+        if (loggedWarningHashes.size() >= WARNINGS_MAX) {
+            loggedWarningHashes.clear();
         }
-        return warnings.add(text.hashCode());
+        return loggedWarningHashes.add(text.hashCode());
     }
 
-    private void meetMaster(Shard shard) throws IOException {
+    private void identifyMaster(Shard shard) throws IOException {
         var observation = health.of(shard.master(), shard).observation();
         if (observation == null) {
             return;
         }
         var status = observation.status();
         if (status.getClusterEnabled()) {
-            clusterRefusal(shard).filter(this::isNewWarning).ifPresent(text -> events.warn(shard.name() + ": " + text));
-        } else if (mayHaveLostWrites(status) || awaitsResult(status)) {
-            var master = status(shard, shard.master()).filter(ReplicaDiscovery::isMaster);
+            clusterModeRefusal(shard)
+                    .filter(this::isNewWarning)
+                    .ifPresent(text -> events.logWarning(shard.name() + ": " + text));
+        } else if (mayHaveLostWrites(status) || awaitsElectionResult(status)) {
+            var master = fetchStatus(shard, shard.master()).filter(ReplicaDiscovery::isMaster);
             if (master.isPresent()) {
-                learnMaster(shard, shard.master(), master.get(), Stream.empty());
-            } else if (awaitsResult(status)) {
-                learnMasterOf(shard, status.getNodeId());
+                tryRecordMaster(shard, shard.master(), master.get(), Stream.empty());
+            } else if (awaitsElectionResult(status)) {
+                recordMasterOfReplica(shard, status.getNodeId());
             }
-        } else if (Diagnosis.isOrWasMaster(status) || (isNew(status) && isMasterNew(shard))) {
-            learn(shard, shard.master().toBuilder().setId(status.getNodeId()).build());
-        } else if (!isNew(status)) {
-            learnMasterOf(shard, status.getNodeId());
+        } else if (Diagnosis.isOrWasMaster(status) || (hasNeverHadMaster(status) && isItsMasterNewReplica(shard))) {
+            recordNode(
+                    shard, shard.master().toBuilder().setId(status.getNodeId()).build());
+        } else if (!hasNeverHadMaster(status)) {
+            recordMasterOfReplica(shard, status.getNodeId());
         }
     }
 
@@ -147,7 +152,7 @@ final class ReplicaDiscovery {
     }
 
     /// Whether a node has promised an epoch, and has not been told which node is its master.
-    private static boolean awaitsResult(StatusReply status) {
+    private static boolean awaitsElectionResult(StatusReply status) {
         return status.getRole() != Role.MASTER
                 && status.getMasterId().isEmpty()
                 && status.getPromisedEpoch() > status.getPosition().getEpoch();
@@ -156,18 +161,19 @@ final class ReplicaDiscovery {
     /// Whether a node is the last master. One that awaits the result of an election counts only after replicas have
     /// returned to it, because otherwise another node may be their master.
     private static boolean isMaster(StatusReply status) {
-        return Diagnosis.isOrWasMaster(status) || (awaitsResult(status) && status.getRefusedReplicasCount() > 0);
+        return Diagnosis.isOrWasMaster(status)
+                || (awaitsElectionResult(status) && status.getRefusedReplicasCount() > 0);
     }
 
     /// Replaces the node of `sentinel monitor` by a master. If that needs an election with its replicas, they are
     /// added at once. It lists none in its INFO, because it refuses them until it is elected.
     ///
-    /// @param known replicas that the master may not have heard from
+    /// @param knownReplicas replicas that the master may not have heard from
     /// @return whether the master is monitored now
-    private boolean learnMaster(Shard shard, NodeEntry address, StatusReply master, Stream<NodeEntry> known)
+    private boolean tryRecordMaster(Shard shard, NodeEntry address, StatusReply master, Stream<NodeEntry> knownReplicas)
             throws IOException {
         var replicas = new LinkedHashMap<String, NodeEntry>();
-        if (mayHaveLostWrites(master) || awaitsResult(master)) {
+        if (mayHaveLostWrites(master) || awaitsElectionResult(master)) {
             if (master.getLinkDownMs() < REPLICAS_RETRY_MS_MAX) {
                 return false;
             }
@@ -180,10 +186,10 @@ final class ReplicaDiscovery {
                             .setPort(replica.getPort())
                             .setPeerPort(replica.getPort())
                             .build());
-            Stream.concat(refused, known)
+            Stream.concat(refused, knownReplicas)
                     .filter(replica ->
                             !replica.getId().isEmpty() && !replica.getId().equals(master.getNodeId()))
-                    .filter(replica -> shards.stream().noneMatch(other -> isImpostor(replica, shard, other)))
+                    .filter(replica -> shards.stream().noneMatch(other -> hasConflictingId(replica, shard, other)))
                     .forEach(replica -> replicas.put(replica.getId(), replica));
         }
         return propose(
@@ -194,43 +200,47 @@ final class ReplicaDiscovery {
                         .setReplacesSeed(true));
     }
 
-    private void learnMasterOf(Shard shard, String replicaId) throws IOException {
+    private void recordMasterOfReplica(Shard shard, String replicaId) throws IOException {
         var replica = shard.master();
         var text = shard.name() + ": " + replica.getHost() + ":" + replica.getPort() + " is a replica";
-        var address = health.info(replica).master();
+        var address = health.replicationInfo(replica).master();
         if (address.isEmpty()) {
             return; // its INFO has not been read yet
         }
-        var status = status(shard, address.get()).filter(ReplicaDiscovery::isMaster);
+        var status = fetchStatus(shard, address.get()).filter(ReplicaDiscovery::isMaster);
         if (status.isEmpty()) {
             if (isNewWarning(shard.name())) {
-                events.notice(text + ", and the master that it names does not answer or does not lead");
+                events.logNotice(text + ", and the master that it names does not answer or does not lead");
             }
             return;
         }
         var master = address.get();
         var known = Stream.of(replica.toBuilder().setId(replicaId).build());
-        if (learnMaster(shard, master, status.get(), known)) {
-            events.notice(text + " of " + master.getHost() + ":" + master.getPort() + ", which is monitored instead");
+        if (tryRecordMaster(shard, master, status.get(), known)) {
+            events.logNotice(
+                    text + " of " + master.getHost() + ":" + master.getPort() + ", which is monitored instead");
         }
     }
 
-    private Optional<StatusReply> status(Shard shard, NodeEntry address) {
+    private Optional<StatusReply> fetchStatus(Shard shard, NodeEntry address) {
         try {
-            return Optional.of(channels.node(shard, address, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance()));
+            return Optional.of(
+                    channels.nodeStub(shard, address, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance()));
         } catch (StatusRuntimeException unanswered) {
-            refusal(address, unanswered)
+            refusalMessage(address, unanswered)
                     .filter(this::isNewWarning)
-                    .ifPresent(text -> events.notice(shard.name() + ": " + text));
+                    .ifPresent(text -> events.logNotice(shard.name() + ": " + text));
             return Optional.empty();
         }
     }
 
-    private static Optional<String> refusal(NodeEntry node, StatusRuntimeException failure) {
-        return PeerErrors.isMisconfigured(failure) ? refusal(node, PeerErrors.describe(failure)) : Optional.empty();
+    private static Optional<String> refusalMessage(NodeEntry node, StatusRuntimeException failure) {
+        return PeerErrors.isMisconfigured(failure)
+                ? refusalMessage(node, PeerErrors.describe(failure))
+                : Optional.empty();
     }
 
-    private static Optional<String> refusal(NodeEntry node, String reason) {
+    private static Optional<String> refusalMessage(NodeEntry node, String reason) {
         return reason.isEmpty()
                 ? Optional.empty()
                 : Optional.of(node.getHost() + ":" + node.getPort() + " refuses this sentinel: " + reason);
@@ -238,11 +248,11 @@ final class ReplicaDiscovery {
 
     /// Why the master or all of its replicas refuse this sentinel. If no replica is known, asks those in the master's
     /// INFO, because a replica that refuses the login is never added.
-    Optional<String> refusal(Shard shard) {
+    Optional<String> refusalReason(Shard shard) {
         var master = shard.master();
-        var ofMaster = refusal(master, health.refusal(master))
-                .or(() -> infoRefusal(shard))
-                .or(() -> clusterRefusal(shard));
+        var ofMaster = refusalMessage(master, health.refusalReason(master))
+                .or(() -> infoPermissionRefusal(shard))
+                .or(() -> clusterModeRefusal(shard));
         if (ofMaster.isPresent()) {
             return ofMaster;
         }
@@ -253,7 +263,8 @@ final class ReplicaDiscovery {
         boolean areKnown = !shard.replicas().isEmpty();
         var first = Optional.<String>empty();
         for (var replica : areKnown ? shard.replicas() : listedReplicas(shard)) {
-            var reason = areKnown ? refusal(replica, health.refusal(replica)) : askForRefusal(shard, replica);
+            var reason =
+                    areKnown ? refusalMessage(replica, health.refusalReason(replica)) : askForRefusal(shard, replica);
             if (reason.isEmpty()) {
                 return reason;
             }
@@ -263,60 +274,61 @@ final class ReplicaDiscovery {
     }
 
     /// Elections for `sentinel monitor` would compete with those of the node's cluster.
-    private Optional<String> clusterRefusal(Shard shard) {
+    private Optional<String> clusterModeRefusal(Shard shard) {
         return health.isMonitoredClusterNode(shard)
-                ? refusal(shard.master(), "it is in cluster mode, which needs no sentinel monitor")
+                ? refusalMessage(shard.master(), "it is in cluster mode, which needs no sentinel monitor")
                 : Optional.empty();
     }
 
-    private Optional<String> infoRefusal(Shard shard) {
-        var info = health.info(shard.master()).text();
+    private Optional<String> infoPermissionRefusal(Shard shard) {
+        var info = health.replicationInfo(shard.master()).text();
         return info.startsWith("-NOPERM")
-                ? refusal(shard.master(), info.substring(1) + ". Check sentinel auth-user for " + shard.name())
+                ? refusalMessage(shard.master(), info.substring(1) + ". Check sentinel auth-user for " + shard.name())
                 : Optional.empty();
     }
 
     private Optional<String> askForRefusal(Shard shard, NodeEntry replica) {
         try {
-            var ignored = channels.node(shard, replica, ANSWER_MS_MAX).status(StatusRequest.getDefaultInstance());
+            var ignored =
+                    channels.nodeStub(shard, replica, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
             return Optional.empty();
         } catch (StatusRuntimeException unanswered) {
-            return refusal(replica, unanswered);
+            return refusalMessage(replica, unanswered);
         }
     }
 
     private List<NodeEntry> listedReplicas(Shard shard) {
-        return health.info(shard.master()).replicas();
+        return health.replicationInfo(shard.master()).replicas();
     }
 
     /// Whether a replica has never had a master.
-    private static boolean isNew(StatusReply status) {
+    private static boolean hasNeverHadMaster(StatusReply status) {
         return status.getRole() != Role.MASTER && status.getShardId().isEmpty() && !status.getLinkUp();
     }
 
     /// Whether the master of the monitored node is a new replica, too. If all nodes are configured as replicas, none
     /// is the master until the sentinels appoint the monitored one.
-    private boolean isMasterNew(Shard shard) {
-        return health.info(shard.master())
+    private boolean isItsMasterNewReplica(Shard shard) {
+        return health.replicationInfo(shard.master())
                 .master()
-                .flatMap(node -> status(shard, node))
-                .filter(ReplicaDiscovery::isNew)
+                .flatMap(node -> fetchStatus(shard, node))
+                .filter(ReplicaDiscovery::hasNeverHadMaster)
                 .isPresent();
     }
 
-    private void meetReplica(Shard shard, NodeEntry address) throws IOException {
+    private void identifyReplica(Shard shard, NodeEntry address) throws IOException {
         // If the replica does not answer now, it stays in the master's INFO, so the next run finds it.
-        var status = status(shard, address);
+        var status = fetchStatus(shard, address);
         if (status.isEmpty()
                 || isForeignMaster(shard, status.get())
                 || shard.node(status.get().getNodeId()).filter(address::equals).isPresent()) {
             return;
         }
         var replica = address.toBuilder().setId(status.get().getNodeId()).build();
-        if (group.state().shards().stream().noneMatch(other -> isImpostor(replica, shard, other))) {
-            learn(shard, replica);
+        if (group.state().shards().stream().noneMatch(other -> hasConflictingId(replica, shard, other))) {
+            recordNode(shard, replica);
         } else if (isNewWarning(shard.name() + replica.getId())) {
-            events.warn(shard.name() + ": cannot monitor replica " + address.getHost() + ":" + address.getPort()
+            events.logWarning(shard.name() + ": cannot monitor replica " + address.getHost() + ":" + address.getPort()
                     + ": its id " + replica.getId()
                     + " is that of a master, or of another master's replica. If that master is gone, use"
                     + " SENTINEL REMOVE; if the replica has moved, SENTINEL RESET");
@@ -326,14 +338,14 @@ final class ReplicaDiscovery {
     /// The master's INFO may be out of date, so that another node answers at the address of a listed replica.
     private static boolean isForeignMaster(Shard shard, StatusReply status) {
         return status.getRole() == Role.MASTER
-                && shard.isUnrelated(status.getShardId())
+                && shard.isUnrelatedShardId(status.getShardId())
                 && shard.node(status.getNodeId()).isEmpty();
     }
 
     /// Handles the node that answers at the address of an old one. Its configuration may have made it a second master.
     /// It follows the shard's master, or takes part in the election if no node with the shard's data is left.
-    private void meetReplacement(Shard shard, NodeEntry old, BooleanSupplier isSlow) throws IOException {
-        var status = status(shard, old).orElse(null);
+    private void handleReplacementNode(Shard shard, NodeEntry old, BooleanSupplier isSlow) throws IOException {
+        var status = fetchStatus(shard, old).orElse(null);
         if (status == null || status.getClusterEnabled()) {
             return;
         }
@@ -341,41 +353,41 @@ final class ReplicaDiscovery {
         boolean isOldMaster = old.equals(shard.master());
         if (group.state().shardOf(node.getId()).isPresent()) {
             if (!isOldMaster && shard.nodes().contains(node)) {
-                learn(shard, node); // removes the old one
+                recordNode(shard, node); // removes the old one
             }
         } else if (isOldMaster) {
             if (shard.strictReplicas() == 0
                     && shard.replicas().stream().allMatch(each -> !isSlow.getAsBoolean() && hasNoData(shard, each))) {
-                learn(shard, node);
+                recordNode(shard, node);
             }
-        } else if (!ReplicaReconfiguration.follows(status, shard) && hasMaster(shard)) {
-            makeReplica(shard, node);
+        } else if (!ReplicaReconfiguration.followsMaster(status, shard) && hasActiveMaster(shard)) {
+            convertToReplica(shard, node);
         }
     }
 
     /// Whether a replica is known to lack the shard's data. One that does not answer may return with it.
     private boolean hasNoData(Shard shard, NodeEntry replica) {
-        return status(shard, replica)
-                .filter(status ->
-                        shard.isUnrelated(status.getShardId()) || (status.getKeys() == 0 && !status.getCaughtUp()))
+        return fetchStatus(shard, replica)
+                .filter(status -> shard.isUnrelatedShardId(status.getShardId())
+                        || (status.getKeys() == 0 && !status.getCaughtUp()))
                 .isPresent();
     }
 
-    private boolean hasMaster(Shard shard) {
+    private boolean hasActiveMaster(Shard shard) {
         var master = health.of(shard.master(), shard);
-        return Diagnosis.hasMaster(shard, master, master.observation());
+        return Diagnosis.hasActiveMaster(shard, master, master.observation());
     }
 
-    private void makeReplica(Shard shard, NodeEntry node) {
-        var request = ReplicaReconfiguration.request(shard).toBuilder()
+    private void convertToReplica(Shard shard, NodeEntry node) {
+        var request = ReplicaReconfiguration.followRequest(shard).toBuilder()
                 .setForNewNode(true)
                 .build();
         try {
-            var reply = channels.node(shard, node, ANSWER_MS_MAX).follow(request);
+            var reply = channels.nodeStub(shard, node, REPLY_TIMEOUT_MS).follow(request);
             if (reply.getFollowing()) {
                 events.publish("+convert-to-slave", shard, node);
             } else if (isNewWarning(shard.name() + node.getId())) {
-                events.warn(shard.name() + ": " + node.getHost() + ":" + node.getPort()
+                events.logWarning(shard.name() + ": " + node.getHost() + ":" + node.getPort()
                         + " does not follow the master: " + reply.getReason());
             }
         } catch (StatusRuntimeException unanswered) {
@@ -385,22 +397,22 @@ final class ReplicaDiscovery {
 
     /// Whether a listed replica has the id of a master, or of a running node of another master. Nodes are
     /// watched by id, so its heartbeats would count for that node, and both masters would claim it.
-    private boolean isImpostor(NodeEntry replica, Shard shard, Shard other) {
+    private boolean hasConflictingId(NodeEntry replica, Shard shard, Shard other) {
         if (other.master().getId().equals(replica.getId())) {
             return true;
         }
         return !other.master().getId().equals(shard.master().getId())
                 && other.node(replica.getId())
-                        .filter(known -> !health.of(known, other).down())
+                        .filter(known -> !health.of(known, other).isDown())
                         .isPresent();
     }
 
-    private void learn(Shard shard, NodeEntry node) throws IOException {
+    private void recordNode(Shard shard, NodeEntry node) throws IOException {
         boolean isNew = shard.node(node.getId()).isEmpty();
         if (propose(shard, Learn.newBuilder().setNode(node)) && isNew) {
             Optional.of(group.state())
                     .flatMap(state -> state.shard(shard.name()))
-                    .ifPresent(now -> events.notice(now.name() + " has node " + node.getHost() + ":" + node.getPort()
+                    .ifPresent(now -> events.logNotice(now.name() + " has node " + node.getHost() + ":" + node.getPort()
                             + ", id " + node.getId()));
         }
     }
@@ -410,7 +422,7 @@ final class ReplicaDiscovery {
         var outcome = group.propose(ControlEntry.newBuilder().setLearn(learn.setShard(shard.name())));
         if (!outcome.getAccepted() && isNewWarning(shard.name() + outcome.getReason())) {
             var node = learn.getNode();
-            events.warn(shard.name() + ": cannot monitor " + node.getHost() + ":" + node.getPort() + ": "
+            events.logWarning(shard.name() + ": cannot monitor " + node.getHost() + ":" + node.getPort() + ": "
                     + outcome.getReason());
         }
         return outcome.getAccepted();

@@ -26,7 +26,7 @@ public final class ReplicaPriority {
     }
 
     /// The higher, the more a node is preferred; lowest for priority 0.
-    static int preference(int priority) {
+    static int preferenceRank(int priority) {
         return priority == 0 ? Integer.MIN_VALUE : -priority;
     }
 }

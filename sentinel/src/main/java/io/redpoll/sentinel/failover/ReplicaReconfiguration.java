@@ -28,8 +28,8 @@ import java.util.stream.Stream;
 /// shards of a cluster: their replicas already know the master from the map, and usually need only a few bytes of
 /// journal, not a snapshot.
 public final class ReplicaReconfiguration {
-    private static final int FOLLOW_MS_MAX = 1_000;
-    private static final long REPEAT_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final int FOLLOW_TIMEOUT_MS = 1_000;
+    private static final long RETRY_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// The last call that has told a replica to follow. It may have ended.
     private record FollowCall(long beganNs, Context.CancellableContext context) {}
@@ -37,7 +37,7 @@ public final class ReplicaReconfiguration {
     private final RpcChannels channels;
     private final Events events;
     private final MonotonicClock clock;
-    private final Map<String, FollowCall> lastCalls = new ConcurrentHashMap<>();
+    private final Map<String, FollowCall> lastFollowCalls = new ConcurrentHashMap<>();
 
     ReplicaReconfiguration(RpcChannels channels, Events events, MonotonicClock clock) {
         this.channels = channels;
@@ -51,18 +51,18 @@ public final class ReplicaReconfiguration {
         var replicas = shard.replicas().stream()
                 .flatMap(replica -> Stream.ofNullable(verdicts.apply(replica).observation()))
                 .map(Observation::status)
-                .filter(status -> follows(status, shard))
+                .filter(status -> followsMaster(status, shard))
                 .toList();
         long syncing = replicas.stream()
                 .filter(status -> !status.getLinkUp())
                 .filter(status -> status.getLinkDownMs() < shard.directives().failoverTimeoutMs())
                 .count();
         long linked = replicas.stream().filter(StatusReply::getLinkUp).count();
-        boolean isLimited = shard.plain() && linked >= shard.strictReplicas();
+        boolean isLimited = shard.isStandalone() && linked >= shard.strictReplicas();
         for (var replica : shard.replicas()) {
             var observation = verdicts.apply(replica).observation();
             if (observation == null
-                    || follows(observation.status(), shard)
+                    || followsMaster(observation.status(), shard)
                     || wasJustReconfigured(replica, observation)) {
                 continue;
             }
@@ -71,50 +71,52 @@ public final class ReplicaReconfiguration {
                 continue;
             }
             syncing++;
-            sendFollow(shard, replica);
+            startFollowCall(shard, replica);
         }
     }
 
     private boolean wasJustReconfigured(NodeEntry replica, Observation observation) {
-        var call = lastCalls.get(replica.getId());
-        return call != null && observation.askedAtNs() - call.beganNs() < REPEAT_NS;
+        var call = lastFollowCalls.get(replica.getId());
+        return call != null && observation.askedAtNs() - call.beganNs() < RETRY_INTERVAL_NS;
     }
 
     /// Tells the given nodes to follow the master. Called after an election, when the last heartbeat results are out of
     /// date.
     ///
     /// @param formerMaster is told first, because replicas that are never told ask it for the new master
-    void reconfigure(Shard shard, Collection<NodeEntry> replicas, NodeEntry formerMaster) {
+    void reconfigureAfterElection(Shard shard, Collection<NodeEntry> replicas, NodeEntry formerMaster) {
         forgetFormerNodes(shard);
         replicas.stream()
                 .sorted(Comparator.comparing(replica -> !replica.equals(formerMaster)))
-                .limit(shard.plain() ? shard.directives().parallelSyncs() : Integer.MAX_VALUE)
-                .forEach(replica -> sendFollow(shard, replica));
+                .limit(shard.isStandalone() ? shard.directives().parallelSyncs() : Integer.MAX_VALUE)
+                .forEach(replica -> startFollowCall(shard, replica));
     }
 
     /// Whether a replica follows the shard's master, or tries to.
-    public static boolean follows(StatusReply status, Shard shard) {
+    public static boolean followsMaster(StatusReply status, Shard shard) {
         return status.getMasterId().equals(shard.master().getId()) && Diagnosis.activeEpoch(status) < 0;
     }
 
     private void forgetFormerNodes(Shard shard) {
-        if (!lastCalls.isEmpty()) {
-            lastCalls.keySet().retainAll(new HashSet<>(shard.nodeIds()));
+        if (!lastFollowCalls.isEmpty()) {
+            lastFollowCalls.keySet().retainAll(new HashSet<>(shard.nodeIds()));
         }
     }
 
-    private void sendFollow(Shard shard, NodeEntry replica) {
+    private void startFollowCall(Shard shard, NodeEntry replica) {
         var context = Context.ROOT.withCancellation();
-        var former = lastCalls.put(replica.getId(), new FollowCall(clock.nowNs(), context));
+        var former = lastFollowCalls.put(replica.getId(), new FollowCall(clock.nowNs(), context));
         if (former != null) {
             former.context().cancel(null); // otherwise quick failovers would pile up threads for a silent replica
         }
         events.publish("+slave-reconf-sent", shard, replica);
-        Thread.ofVirtual().name("follow " + replica.getId()).start(context.wrap(() -> follow(shard, replica)));
+        Thread.ofVirtual()
+                .name("follow " + replica.getId())
+                .start(context.wrap(() -> sendFollowRequest(shard, replica)));
     }
 
     /// Builds the request that tells a replica to follow the shard's master.
-    public static FollowRequest request(Shard shard) {
+    public static FollowRequest followRequest(Shard shard) {
         var master = shard.master();
         return FollowRequest.newBuilder()
                 .setShardId(shard.id())
@@ -125,13 +127,13 @@ public final class ReplicaReconfiguration {
                 .build();
     }
 
-    private void follow(Shard shard, NodeEntry replica) {
+    private void sendFollowRequest(Shard shard, NodeEntry replica) {
         var master = shard.master();
         try {
-            var reply = channels.node(shard, replica, FOLLOW_MS_MAX).follow(request(shard));
+            var reply = channels.nodeStub(shard, replica, FOLLOW_TIMEOUT_MS).follow(followRequest(shard));
             if (!reply.getFollowing()) {
-                events.notice(replica.getHost() + ":" + replica.getPort() + " does not follow " + master.getHost() + ":"
-                        + master.getPort() + ": " + reply.getReason());
+                events.logNotice(replica.getHost() + ":" + replica.getPort() + " does not follow " + master.getHost()
+                        + ":" + master.getPort() + ": " + reply.getReason());
             }
         } catch (StatusRuntimeException unanswered) {
             // The request is repeated later, as long as the replica follows another node.

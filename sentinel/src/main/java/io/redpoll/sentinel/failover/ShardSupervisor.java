@@ -37,31 +37,31 @@ final class ShardSupervisor {
     private static final long RETRY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// After a failure of a whole shard, how long it waits for the nodes that may have the last writes.
-    private static final long RETURN_NS_MAX = TimeUnit.SECONDS.toNanos(30);
+    private static final long NODE_RETURN_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     /// How long a caller waits for the election of a hand-over. Few callers can wait, and a lease can last weeks.
     private static final long HAND_OVER_SECONDS_MAX = 60;
 
-    private final String name;
+    private final String shardName;
     private final ControlGroup group;
     private final Health health;
     private final Events events;
     private final Elections elections;
     private final ReplicaReconfiguration reconfiguration;
-    private final FailoverCounts counts;
+    private final FailoverCounts failoverCounts;
     private final Function<Shard, Authority> authority;
     private final MonotonicClock clock;
 
     /// Not a lock, because a hand-over passes it to the thread of its election.
-    private final Semaphore busy = new Semaphore(1);
+    private final Semaphore actionPermit = new Semaphore(1);
 
-    private final AtomicBoolean isStarting = new AtomicBoolean();
+    private final AtomicBoolean isActionStarting = new AtomicBoolean();
 
     /// The time of our last action. Older results of heartbeats do not show its effect.
-    private volatile long actedAtNs;
+    private volatile long lastActionAtNs;
 
     private volatile long retryAtNs;
-    private volatile long retryNs = RETRY_NS_MIN;
+    private volatile long retryDelayNs = RETRY_NS_MIN;
     private volatile String lastWarning = "";
 
     /// The last epoch that has got a master from this supervisor, which may fail before its next heartbeat.
@@ -72,39 +72,39 @@ final class ShardSupervisor {
 
     /// @param changedAtNs when the group last changed its state, possibly for an action of the former leader
     ShardSupervisor(
-            String name,
+            String shardName,
             ControlGroup group,
             Health health,
             Events events,
             Elections elections,
             ReplicaReconfiguration reconfiguration,
-            FailoverCounts counts,
+            FailoverCounts failoverCounts,
             Function<Shard, Authority> authority,
             MonotonicClock clock,
             long changedAtNs) {
         this.authority = authority;
-        this.name = name;
+        this.shardName = shardName;
         this.group = group;
         this.health = health;
         this.events = events;
         this.elections = elections;
         this.reconfiguration = reconfiguration;
-        this.counts = counts;
+        this.failoverCounts = failoverCounts;
         this.clock = clock;
-        this.actedAtNs = changedAtNs;
-        this.retryAtNs = actedAtNs;
+        this.lastActionAtNs = changedAtNs;
+        this.retryAtNs = lastActionAtNs;
     }
 
     /// Checks the state of the shard, and starts any necessary action on another thread.
     ///
     /// @return whether the shard needs no attention
     boolean supervise(Shard shard) {
-        if (busy.availablePermits() == 0) {
+        if (actionPermit.availablePermits() == 0) {
             return false;
         }
         var target = group.state().aliasTarget(shard);
         if (target.isPresent()) {
-            if (canCopy(shard, target.get()) && clock.nowNs() - retryAtNs >= 0) {
+            if (canCopyMasterToAlias(shard, target.get()) && clock.nowNs() - retryAtNs >= 0) {
                 startAction();
             }
             return target.get().epoch() == shard.epoch();
@@ -112,21 +112,21 @@ final class ShardSupervisor {
         switch (diagnose(shard)) {
             case HEALTHY -> {
                 lastWarning = "";
-                retryNs = RETRY_NS_MIN;
+                retryDelayNs = RETRY_NS_MIN;
                 if (authority.apply(shard) != Authority.NONE) {
-                    reconfiguration.reconfigure(shard, node -> verdict(shard, node));
+                    reconfiguration.reconfigure(shard, node -> verdictSinceLastAction(shard, node));
                 }
-                if (isKeepingDone(shard) || newShardId(shard).isPresent()) {
+                if (isKeptEpochSuperseded(shard) || newShardId(shard).isPresent()) {
                     startAction();
                 }
                 return true;
             }
             case UNCLEAR, AWAIT_MASTER, AWAIT_REPLICA -> {}
             case NO_CANDIDATE ->
-                warn("its master is down, and the replicas that answer have replica-priority 0;"
+                warnIfNewReason("its master is down, and the replicas that answer have replica-priority 0;"
                         + " cluster-cli failover --force NODE makes one lead");
             case STALE_REPLICAS ->
-                warn("its master is down, and its replicas had lost their link to it long before"
+                warnIfNewReason("its master is down, and its replicas had lost their link to it long before"
                         + " (cluster-replica-validity-factor). The shard waits for its master;"
                         + " cluster-cli failover --force NODE makes a replica lead with its old data");
             case ADOPT, ELECT, KEEP_MASTER, FAIL_OVER -> {
@@ -139,13 +139,14 @@ final class ShardSupervisor {
     }
 
     private Diagnosis diagnose(Shard shard) {
-        var diagnosis = Diagnosis.of(shard, node -> verdict(shard, node), lastKnown(shard), authority.apply(shard));
+        var diagnosis = Diagnosis.of(
+                shard, node -> verdictSinceLastAction(shard, node), lastKnownOfMaster(shard), authority.apply(shard));
         if (diagnosis == Diagnosis.HEALTHY
                 || shard.nodes().stream()
-                        .allMatch(node -> health.of(node, shard).down())) {
+                        .allMatch(node -> health.of(node, shard).isDown())) {
             awaitingSinceNs = null;
         }
-        if (diagnosis.afterWait() == diagnosis) {
+        if (diagnosis.afterWaitTimeout() == diagnosis) {
             return diagnosis;
         }
         var sinceNs = awaitingSinceNs;
@@ -155,15 +156,16 @@ final class ShardSupervisor {
                     ? "master " + shard.master().getHost() + ":"
                             + shard.master().getPort()
                     : "replicas that are down";
-            events.notice(name + " waits for its " + awaited + ", for " + TimeUnit.NANOSECONDS.toSeconds(RETURN_NS_MAX)
+            events.logNotice(shardName + " waits for its " + awaited + ", for "
+                    + TimeUnit.NANOSECONDS.toSeconds(NODE_RETURN_WAIT_NS_MAX)
                     + " s at most: the other nodes were down at the same time, and may lack the last writes");
             return diagnosis;
         }
-        return clock.nowNs() - sinceNs < RETURN_NS_MAX ? diagnosis : diagnosis.afterWait();
+        return clock.nowNs() - sinceNs < NODE_RETURN_WAIT_NS_MAX ? diagnosis : diagnosis.afterWaitTimeout();
     }
 
     /// A master that this sentinel has never heard may have been active, and may have failed long ago.
-    private Diagnosis.LastKnown lastKnown(Shard shard) {
+    private Diagnosis.LastKnown lastKnownOfMaster(Shard shard) {
         var last = health.lastObservation(shard.master());
         return last == null
                 ? new Diagnosis.LastKnown(Long.MAX_VALUE, shard.epoch())
@@ -172,34 +174,34 @@ final class ShardSupervisor {
                         Math.max(electedEpoch, Diagnosis.dataEpoch(last.status())));
     }
 
-    private Verdict verdict(Shard shard, NodeEntry node) {
+    private Verdict verdictSinceLastAction(Shard shard, NodeEntry node) {
         var verdict = health.of(node, shard);
         var observation = verdict.observation();
-        return observation != null && observation.askedAtNs() - actedAtNs < 0
-                ? new Verdict(null, verdict.down(), verdict.objectivelyDown())
+        return observation != null && observation.askedAtNs() - lastActionAtNs < 0
+                ? new Verdict(null, verdict.isDown(), verdict.isObjectivelyDown())
                 : verdict;
     }
 
     /// Starts no second thread while the first one waits for a processor.
     private void startAction() {
-        if (isStarting.compareAndSet(false, true)) {
+        if (isActionStarting.compareAndSet(false, true)) {
             try {
-                Thread.ofVirtual().name("supervisor of " + name).start(this::act);
+                Thread.ofVirtual().name("supervisor of " + shardName).start(this::runAction);
             } catch (RuntimeException | Error failure) {
-                isStarting.set(false); // the next check must try again
+                isActionStarting.set(false); // the next check must try again
                 throw failure;
             }
         }
     }
 
-    private void act() {
-        isStarting.set(false);
-        if (!busy.tryAcquire()) {
+    private void runAction() {
+        isActionStarting.set(false);
+        if (!actionPermit.tryAcquire()) {
             return;
         }
         try {
-            var shard = group.state().shard(name);
-            if (shard.isEmpty() || !group.leads()) {
+            var shard = group.state().shard(shardName);
+            if (shard.isEmpty() || !group.isLeader()) {
                 return;
             }
             var target = group.state().aliasTarget(shard.get());
@@ -208,79 +210,81 @@ final class ShardSupervisor {
                 return;
             }
             switch (diagnose(shard.get())) {
-                case ADOPT -> adopt(shard.get());
+                case ADOPT -> adoptActiveMaster(shard.get());
                 case ELECT -> {
                     if (canCommit(shard.get()) && diagnose(shard.get()) == Diagnosis.ELECT) {
-                        elect(shard.get(), keptData(shard.get()));
+                        tryElectMaster(shard.get(), candidacyForKeptData(shard.get()));
                     }
                 }
-                case KEEP_MASTER -> keepMaster(shard.get());
+                case KEEP_MASTER -> revertManualPromotion(shard.get());
                 case FAIL_OVER -> failOver(shard.get());
                 case HEALTHY -> {
-                    if (isKeepingDone(shard.get())) {
-                        keepData(KeepData.newBuilder());
+                    if (isKeptEpochSuperseded(shard.get())) {
+                        commitKeepData(KeepData.newBuilder());
                     }
                     recordShardId(shard.get());
                 }
                 case UNCLEAR, AWAIT_MASTER, AWAIT_REPLICA, NO_CANDIDATE, STALE_REPLICAS -> {}
             }
         } catch (IOException failed) {
-            postpone(String.valueOf(failed.getMessage()));
+            scheduleRetry(String.valueOf(failed.getMessage()));
         } finally {
-            busy.release();
+            actionPermit.release();
         }
     }
 
-    private boolean canCopy(Shard alias, Shard target) {
+    private boolean canCopyMasterToAlias(Shard alias, Shard target) {
         var master = health.of(target.master(), target);
-        return target.epoch() > alias.epoch() && Diagnosis.hasMaster(target, master, master.observation());
+        return target.epoch() > alias.epoch() && Diagnosis.hasActiveMaster(target, master, master.observation());
     }
 
     /// Gives an alias the result of an election. Its own elections would compete with those of the other name.
     private void copy(Shard alias, Shard target) throws IOException {
-        if (!canCopy(alias, target)) {
+        if (!canCopyMasterToAlias(alias, target)) {
             return;
         }
         retryAtNs = clock.nowNs() + RETRY_NS_MIN; // in case the group refuses
         for (var node : target.nodes()) {
             if (alias.node(node.getId()).isEmpty()) {
                 group.propose(ControlEntry.newBuilder()
-                        .setLearn(Learn.newBuilder().setShard(name).setNode(node)));
+                        .setLearn(Learn.newBuilder().setShard(shardName).setNode(node)));
             }
         }
-        actedAtNs = clock.nowNs();
-        adopt(alias, target.master(), target.epoch());
+        lastActionAtNs = clock.nowNs();
+        adoptMaster(alias, target.master(), target.epoch());
     }
 
-    private void adopt(Shard shard) throws IOException {
-        var newMaster = Diagnosis.successor(shard, node -> verdict(shard, node)).orElse(shard.master());
+    private void adoptActiveMaster(Shard shard) throws IOException {
+        var newMaster = Diagnosis.promotedReplica(shard, node -> verdictSinceLastAction(shard, node))
+                .orElse(shard.master());
         var observation = health.of(newMaster, shard).observation();
         if (observation != null) {
-            adopt(shard, newMaster, observation.status().getPosition().getEpoch());
+            adoptMaster(shard, newMaster, observation.status().getPosition().getEpoch());
         }
     }
 
-    private void adopt(Shard shard, NodeEntry newMaster, long epoch) throws IOException {
+    private void adoptMaster(Shard shard, NodeEntry newMaster, long epoch) throws IOException {
         group.propose(ControlEntry.newBuilder()
                 .setAppoint(Appoint.newBuilder()
-                        .setShard(name)
+                        .setShard(shardName)
                         .setEpoch(epoch)
                         .setMaster(newMaster.getId())
                         .setAfter(shard.epoch())
                         .setVotersVersion(shard.entry().getVotersVersion())));
         if (!newMaster.getId().equals(shard.master().getId())) {
             group.propose(ControlEntry.newBuilder()
-                    .setInstalled(Installed.newBuilder().setShard(name).setEpoch(epoch)));
+                    .setInstalled(Installed.newBuilder().setShard(shardName).setEpoch(epoch)));
         }
-        events.notice(name + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " since epoch " + epoch);
+        events.logNotice(
+                shardName + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " since epoch " + epoch);
     }
 
     /// The shard id that a monitored master reports while it is active, if the group's state has another one.
     private Optional<String> newShardId(Shard shard) {
-        if (!shard.plain() || clock.nowNs() - retryAtNs < 0) {
+        if (!shard.isStandalone() || clock.nowNs() - retryAtNs < 0) {
             return Optional.empty();
         }
-        return Optional.ofNullable(verdict(shard, shard.master()).observation())
+        return Optional.ofNullable(verdictSinceLastAction(shard, shard.master()).observation())
                 .map(Observation::status)
                 .filter(status -> Diagnosis.activeEpoch(status) == shard.epoch())
                 .map(StatusReply::getShardId)
@@ -293,11 +297,11 @@ final class ShardSupervisor {
             return;
         }
         var identify = IdentifyShard.newBuilder()
-                .setShard(name)
+                .setShard(shardName)
                 .setEpoch(shard.epoch())
                 .setId(id.get());
         if (group.propose(ControlEntry.newBuilder().setIdentify(identify)).getAccepted()) {
-            events.notice(name + " has the shard id " + id.get());
+            events.logNotice(shardName + " has the shard id " + id.get());
         } else {
             retryAtNs = clock.nowNs() + RETRY_NS_MAX;
         }
@@ -306,21 +310,22 @@ final class ShardSupervisor {
     /// Makes a replica that promoted itself follow the master again, by beginning an epoch newer than the
     /// replica's. First records in the group's state which data must be kept: if the election fails, the master may
     /// have stepped down, and another sentinel may run the next election.
-    private void keepMaster(Shard shard) throws IOException {
+    private void revertManualPromotion(Shard shard) throws IOException {
         var observation = health.of(shard.master(), shard).observation();
         if (observation == null) {
             return;
         }
         long epoch = observation.status().getPosition().getEpoch();
-        keepData(KeepData.newBuilder().setEpoch(epoch));
-        if (elect(shard, Ballot.Candidacy.withDataUpTo(epoch))) {
-            events.notice(name + ": a replica had been made a master, for instance by REPLICAOF NO ONE, and becomes a"
-                    + " replica again");
+        commitKeepData(KeepData.newBuilder().setEpoch(epoch));
+        if (tryElectMaster(shard, Ballot.Candidacy.withDataUpTo(epoch))) {
+            events.logNotice(
+                    shardName + ": a replica had been made a master, for instance by REPLICAOF NO ONE, and becomes a"
+                            + " replica again");
         }
     }
 
-    private void keepData(KeepData.Builder keep) throws IOException {
-        var outcome = group.propose(ControlEntry.newBuilder().setKeep(keep.setShard(name)));
+    private void commitKeepData(KeepData.Builder keep) throws IOException {
+        var outcome = group.propose(ControlEntry.newBuilder().setKeep(keep.setShard(shardName)));
         if (!outcome.getAccepted()) {
             throw new IOException("the group refused to keep the master's data: " + outcome.getReason());
         }
@@ -329,7 +334,7 @@ final class ShardSupervisor {
     /// Which nodes can win an election while the master answers. If the state records data that must be kept, only
     /// nodes with that data can win. Any node can win if the master no longer has that data, for instance because
     /// it was restarted without an append-only file.
-    private Ballot.Candidacy keptData(Shard shard) {
+    private Ballot.Candidacy candidacyForKeptData(Shard shard) {
         var observation = health.lastObservation(shard.master());
         if (observation == null) {
             return Ballot.Candidacy.OPEN;
@@ -344,19 +349,20 @@ final class ShardSupervisor {
     /// A monitored master steps down when a replica shows it a newer epoch, even if that comes from a manual promotion
     /// that was undone since.
     private boolean hasSteppedDownWithoutSuccessor(Shard shard, StatusReply master) {
-        return shard.plain()
+        return shard.isStandalone()
                 && shard.strictReplicas() == 0
                 && authority.apply(shard) == Authority.FULL
                 && Diagnosis.isOrWasMaster(master)
                 && !master.getMissedMaster()
                 && Diagnosis.dataEpoch(master) == shard.epoch()
-                && Diagnosis.successor(shard, node -> verdict(shard, node)).isEmpty();
+                && Diagnosis.promotedReplica(shard, node -> verdictSinceLastAction(shard, node))
+                        .isEmpty();
     }
 
     /// Whether the data that was recorded to be kept is safe now, because the shard has a master in a newer epoch.
     ///
     /// @param shard a shard that needs no action
-    private static boolean isKeepingDone(Shard shard) {
+    private static boolean isKeptEpochSuperseded(Shard shard) {
         return shard.entry().hasKeptEpoch() && shard.epoch() > shard.entry().getKeptEpoch();
     }
 
@@ -366,7 +372,7 @@ final class ShardSupervisor {
             return;
         }
         events.publish("+elected-leader", shard, shard.master());
-        if (elect(shard, Ballot.Candidacy.OPEN)) {
+        if (tryElectMaster(shard, Ballot.Candidacy.OPEN)) {
             events.publish("+failover-end", shard, shard.master());
         } else {
             events.publish("-failover-abort-no-good-slave", shard, shard.master());
@@ -375,22 +381,24 @@ final class ShardSupervisor {
 
     /// Saves the time of a commit, unless the election would stop a replica that was promoted by hand.
     private boolean mayReplaceCrashedMaster(Shard shard) throws IOException {
-        return Diagnosis.successor(shard, node -> verdict(shard, node)).isEmpty() || canCommit(shard);
+        return Diagnosis.promotedReplica(shard, node -> verdictSinceLastAction(shard, node))
+                        .isEmpty()
+                || canCommit(shard);
     }
 
     /// A master that is silent may only be slow. Once a replica has promised a new epoch, the master needs an
     /// election to stay. So no node is asked unless an election can have a winner and can be committed.
     private boolean mayReplaceSilentMaster(Shard shard) throws IOException {
-        var obstacle = elections.obstacle(shard);
+        var obstacle = elections.failoverObstacle(shard);
         if (obstacle.isPresent()) {
-            postpone(obstacle.get());
+            scheduleRetry(obstacle.get());
             events.publish("-failover-abort-no-good-slave", shard, shard.master());
             return false;
         }
         if (!canCommit(shard)) {
             return false;
         }
-        if (!health.of(shard.master(), shard).objectivelyDown()) {
+        if (!health.of(shard.master(), shard).isObjectivelyDown()) {
             events.publish("-failover-abort-master-is-back", shard, shard.master());
             return false;
         }
@@ -402,50 +410,52 @@ final class ShardSupervisor {
     private boolean canCommit(Shard shard) throws IOException {
         elections.requireMajority();
         // The commit may have taken long, and another sentinel may have replaced the master meanwhile.
-        return group.leads()
+        return group.isLeader()
                 && group.state()
-                        .shard(name)
+                        .shard(shardName)
                         .filter(now -> now.epoch() == shard.epoch())
                         .isPresent();
     }
 
-    private boolean elect(Shard shard, Ballot.Candidacy candidacy) throws IOException {
+    private boolean tryElectMaster(Shard shard, Ballot.Candidacy candidacy) throws IOException {
         Election.Result result;
         try {
             result = elections.run(shard, candidacy);
         } finally {
-            actedAtNs = clock.nowNs();
+            lastActionAtNs = clock.nowNs();
         }
         var newMaster = result.master();
         if (newMaster == null) {
-            postpone(result.reason());
+            scheduleRetry(result.reason());
             return false;
         }
-        retryNs = RETRY_NS_MIN;
+        retryDelayNs = RETRY_NS_MIN;
         electedEpoch = result.epoch();
         if (!newMaster.equals(shard.master())) {
             events.publish("+promoted-slave", shard, newMaster);
             if (candidacy.equals(Ballot.Candidacy.OPEN)) {
-                counts.failedOver(name);
+                failoverCounts.recordFailover(shardName);
             }
         }
-        events.notice(
-                name + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " in epoch " + result.epoch());
-        group.state().shard(name).ifPresent(now -> reconfiguration.reconfigure(now, result.replicas(), shard.master()));
+        events.logNotice(shardName + " is led by " + newMaster.getHost() + ":" + newMaster.getPort() + " in epoch "
+                + result.epoch());
+        group.state()
+                .shard(shardName)
+                .ifPresent(now -> reconfiguration.reconfigureAfterElection(now, result.replicas(), shard.master()));
         return true;
     }
 
-    private void postpone(String reason) {
-        retryAtNs = clock.nowNs() + retryNs;
-        retryNs = Math.min(RETRY_NS_MAX, retryNs * 2);
-        warn(reason);
+    private void scheduleRetry(String reason) {
+        retryAtNs = clock.nowNs() + retryDelayNs;
+        retryDelayNs = Math.min(RETRY_NS_MAX, retryDelayNs * 2);
+        warnIfNewReason(reason);
     }
 
     /// Logs a reason, unless it is the same as the last one.
-    private void warn(String reason) {
+    private void warnIfNewReason(String reason) {
         if (!lastWarning.equals(reason)) {
             lastWarning = reason;
-            events.notice(name + " has no master yet: " + reason);
+            events.logNotice(shardName + " has no master yet: " + reason);
         }
     }
 
@@ -453,48 +463,48 @@ final class ShardSupervisor {
     ///
     /// @return the reason if it was not done; empty on success
     String handOver(HandOver handOver) throws IOException, InterruptedException {
-        if (!busy.tryAcquire(HandOver.LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
+        if (!actionPermit.tryAcquire(HandOver.LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
             return "INPROG Failover already in progress";
         }
         Future<Boolean> election = null;
         try {
             elections.requireMajority();
-            var shard = group.state().shard(name);
+            var shard = group.state().shard(shardName);
             if (shard.isEmpty()) {
                 return "No such master with that name";
             }
-            if (handOver.isDone(shard.get())) {
+            if (handOver.isAlreadyDone(shard.get())) {
                 return "";
             }
-            if (!handOver.prepare(shard.get())) {
-                return handOver.reason(lastWarning);
+            if (!handOver.tryPrepare(shard.get())) {
+                return handOver.failureReasonOr(lastWarning);
             }
             election = startElection(shard.get(), handOver.candidacy());
-            return election.get(HAND_OVER_SECONDS_MAX, TimeUnit.SECONDS) ? "" : handOver.reason(lastWarning);
+            return election.get(HAND_OVER_SECONDS_MAX, TimeUnit.SECONDS) ? "" : handOver.failureReasonOr(lastWarning);
         } catch (TimeoutException running) {
             return "the election has not ended yet, and continues";
         } catch (ExecutionException failed) {
             throw new IOException(ErrorText.of(failed), failed);
         } finally {
             if (election == null) {
-                busy.release();
+                actionPermit.release();
             }
         }
     }
 
-    /// Runs an election on its own thread, which releases [#busy] afterwards.
+    /// Runs an election on its own thread, which releases [#actionPermit] afterwards.
     private Future<Boolean> startElection(Shard shard, Ballot.Candidacy candidacy) {
         var election = new FutureTask<>(() -> {
             try {
-                return elect(shard, candidacy);
+                return tryElectMaster(shard, candidacy);
             } catch (RuntimeException bug) {
-                LOG.log(Level.SEVERE, "Internal error in an election of " + name, bug); // the caller may have left
+                LOG.log(Level.SEVERE, "Internal error in an election of " + shardName, bug); // the caller may have left
                 throw bug;
             } finally {
-                busy.release();
+                actionPermit.release();
             }
         });
-        Thread.ofVirtual().name("hand-over of " + name).start(election);
+        Thread.ofVirtual().name("hand-over of " + shardName).start(election);
         return election;
     }
 }

@@ -32,10 +32,10 @@ import java.util.function.Function;
 /// master, and marking nodes as down in the state. While another sentinel leads, only [EarlyRaftElection] runs.
 public final class ShardSupervisors {
     /// For how many masters nodes are looked for at once, in each queue. Each search has one connection at a time.
-    private static final int EXPLORATIONS_MAX = 8;
+    private static final int PARALLEL_DISCOVERIES_MAX = 8;
 
-    private static final long ROUND_NS = TimeUnit.MILLISECONDS.toNanos(500);
-    private static final int END_LEASE_MS_MAX = 5_000;
+    private static final long ROUND_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final int END_LEASE_TIMEOUT_MS = 5_000;
 
     private final ControlGroup group;
     private final RpcChannels channels;
@@ -46,32 +46,32 @@ public final class ShardSupervisors {
     private final Elections elections;
     private final EarlyRaftElection earlyElection;
     private final ReplicaDiscovery discovery;
-    private final VoterAgreements agreements;
-    private final FailoverCounts counts;
+    private final VoterAgreements voterAgreements;
+    private final FailoverCounts failoverCounts;
     private final Function<Shard, Authority> authority;
     private final Map<String, ShardSupervisor> supervisors = new ConcurrentHashMap<>();
     /// The names of the masters whose nodes are being looked for, or wait for that.
-    private final Set<String> exploring = ConcurrentHashMap.newKeySet();
+    private final Set<String> mastersInDiscovery = ConcurrentHashMap.newKeySet();
 
     /// The masters whose last search was slow. They have their own queue, so that they do not delay the others.
-    private final Set<String> slowToExplore = ConcurrentHashMap.newKeySet();
+    private final Set<String> slowDiscoveryMasters = ConcurrentHashMap.newKeySet();
 
-    private final Semaphore explorations = new Semaphore(EXPLORATIONS_MAX, true);
-    private final Semaphore slowExplorations = new Semaphore(EXPLORATIONS_MAX, true);
-    private final AtomicBoolean onRound = new AtomicBoolean();
-    private final Semaphore leaseEnds = new Semaphore(StateLimits.PROCESS.nodesMax() / 4);
-    private long roundAtNs;
-    private volatile long changedAtNs;
+    private final Semaphore discoveryPermits = new Semaphore(PARALLEL_DISCOVERIES_MAX, true);
+    private final Semaphore slowDiscoveryPermits = new Semaphore(PARALLEL_DISCOVERIES_MAX, true);
+    private final AtomicBoolean isRoundRunning = new AtomicBoolean();
+    private final Semaphore endLeasePermits = new Semaphore(StateLimits.PROCESS.nodesMax() / 4);
+    private long lastRoundAtNs;
+    private volatile long stateChangedAtNs;
 
     /// The hash code of the addresses at which the last round has looked for nodes. A master may list many.
-    private int explored;
+    private int lastCandidatesHash;
 
     public ShardSupervisors(
             ControlGroup group,
             RpcChannels channels,
             Health health,
             Events events,
-            FailoverCounts counts,
+            FailoverCounts failoverCounts,
             Function<Shard, Authority> authority,
             MonotonicClock clock,
             String ownId) {
@@ -80,22 +80,22 @@ public final class ShardSupervisors {
         this.channels = channels;
         this.health = health;
         this.events = events;
-        this.counts = counts;
+        this.failoverCounts = failoverCounts;
         this.clock = clock;
-        this.roundAtNs = clock.nowNs();
-        this.changedAtNs = roundAtNs;
+        this.lastRoundAtNs = clock.nowNs();
+        this.stateChangedAtNs = lastRoundAtNs;
         this.leases = new LeaseGrants(group, health, events, clock);
         this.elections = new Elections(group, channels, health, leases, events, clock, ownId);
         this.earlyElection = new EarlyRaftElection(group, health, events, clock);
-        this.agreements = new VoterAgreements(group, channels, health, events, clock);
+        this.voterAgreements = new VoterAgreements(group, channels, health, events, clock);
         this.discovery = new ReplicaDiscovery(group, channels, health, events, authority, clock);
-        group.listen((before, after, entry) -> {
-            changedAtNs = clock.nowNs();
-            counts.keepShardsOf(after);
-            agreements.keepShardsOf(after);
+        group.addListener((before, after, entry) -> {
+            stateChangedAtNs = clock.nowNs();
+            failoverCounts.forgetRemovedShards(after);
+            voterAgreements.forgetRemovedShards(after);
             if (entry.hasUnmonitor()) {
                 before.shard(entry.getUnmonitor().getName())
-                        .filter(_ -> leaseEnds.tryAcquire())
+                        .filter(_ -> endLeasePermits.tryAcquire())
                         .ifPresent(
                                 shard -> Thread.ofVirtual().name("end of lease").start(() -> endLease(shard)));
             }
@@ -106,92 +106,93 @@ public final class ShardSupervisors {
     ///
     /// @return whether a shard needs attention, so that the next call should come soon
     public boolean tick() {
-        if (!leases.leads()) {
+        if (!leases.checkLeadership()) {
             supervisors.clear();
             health.watchClosely(Set.of());
-            return earlyElection.tick();
+            return earlyElection.electIfLeaderCrashed();
         }
         earlyElection.resignIfCutOff();
         var state = group.state();
         var down = health.objectivelyDown();
         var unhealthy = new HashSet<String>();
-        boolean news = false;
+        boolean needsRound = false;
         for (var shard : state.shards()) {
             boolean isHealthy = supervisor(shard.name()).supervise(shard);
-            boolean isDue = hasWrongMark(shard, down) || isAgreementDue(shard);
-            news |= isDue;
-            if (!isHealthy || isDue || agreements.isDueSoon(shard)) {
+            boolean isDue = hasOutdatedFailingFlag(shard, down) || isVoterAgreementDue(shard);
+            needsRound |= isDue;
+            if (!isHealthy || isDue || voterAgreements.isDueSoon(shard)) {
                 unhealthy.add(shard.name());
             }
         }
-        leases.forgetRemoved();
+        leases.forgetRemovedShards();
         supervisors.keySet().removeIf(name -> state.shard(name).isEmpty());
-        slowToExplore.removeIf(name -> state.shard(name).isEmpty());
-        var plain = state.shards().stream().filter(Shard::plain).toList();
+        slowDiscoveryMasters.removeIf(name -> state.shard(name).isEmpty());
+        var plain = state.shards().stream().filter(Shard::isStandalone).toList();
         int candidates = plain.stream().mapToInt(discovery::candidatesHash).reduce(0, (hash, next) -> 31 * hash + next);
-        if (candidates != explored) {
-            news = true;
+        if (candidates != lastCandidatesHash) {
+            needsRound = true;
             plain.forEach(shard -> unhealthy.add(shard.name()));
         }
-        boolean explores = clock.nowNs() - roundAtNs >= ROUND_NS && !plain.isEmpty();
-        if ((news || explores) && onRound.compareAndSet(false, true)) {
-            roundAtNs = clock.nowNs();
-            explored = candidates;
+        boolean isDiscoveryDue = clock.nowNs() - lastRoundAtNs >= ROUND_INTERVAL_NS && !plain.isEmpty();
+        if ((needsRound || isDiscoveryDue) && isRoundRunning.compareAndSet(false, true)) {
+            lastRoundAtNs = clock.nowNs();
+            lastCandidatesHash = candidates;
             Thread.ofVirtual().name("round").start(() -> runRound(state));
         }
         health.watchClosely(unhealthy);
-        return news || !unhealthy.isEmpty();
+        return needsRound || !unhealthy.isEmpty();
     }
 
     /// Tells a master that it needs no lease, unless it is monitored again or under another name.
     private void endLease(Shard shard) {
         try {
-            if (group.leads() && group.state().shardOf(shard.master().getId()).isEmpty()) {
-                var ignored = channels.node(shard, shard.master(), END_LEASE_MS_MAX)
+            if (group.isLeader()
+                    && group.state().shardOf(shard.master().getId()).isEmpty()) {
+                var ignored = channels.nodeStub(shard, shard.master(), END_LEASE_TIMEOUT_MS)
                         .endLease(EndLeaseRequest.getDefaultInstance());
             }
         } catch (StatusRuntimeException unanswered) {
             // After a while, the master notices that its sentinels are silent.
         } finally {
-            leaseEnds.release();
+            endLeasePermits.release();
         }
     }
 
-    private static boolean hasWrongMark(Shard shard, Set<String> down) {
-        return !shard.plain()
+    private static boolean hasOutdatedFailingFlag(Shard shard, Set<String> down) {
+        return !shard.isStandalone()
                 && shard.nodes().stream().anyMatch(node -> node.getFailing() != down.contains(node.getId()));
     }
 
     /// A master that has agreed on its voters with another group must not get others from a group that cannot replace
     /// it.
-    private boolean isAgreementDue(Shard shard) {
-        if (!agreements.isDue(shard)
+    private boolean isVoterAgreementDue(Shard shard) {
+        if (!voterAgreements.isDue(shard)
                 || authority.apply(shard) == Authority.NONE
                 || group.state().aliasTarget(shard).isPresent()) {
             return false;
         }
         var master = health.lastObservation(shard.master());
         return shard.strictReplicas() > 0
-                || group.members().size() >= shard.directives().quorum()
-                || !shard.plain()
+                || group.memberAddresses().size() >= shard.directives().quorum()
+                || !shard.isStandalone()
                 || (master != null && master.status().getStrictWaiting());
     }
 
     /// Why the nodes of a shard would not take part in a failover; empty if they would. May ask a node, and block.
-    public Optional<String> refusal(Shard shard) {
-        return discovery.refusal(shard);
+    public Optional<String> failoverRefusal(Shard shard) {
+        return discovery.refusalReason(shard);
     }
 
     public Leases leases() {
         return leases;
     }
 
-    public VoterAgreements agreements() {
-        return agreements;
+    public VoterAgreements voterAgreements() {
+        return voterAgreements;
     }
 
-    public FailoverCounts counts() {
-        return counts;
+    public FailoverCounts failoverCounts() {
+        return failoverCounts;
     }
 
     private ShardSupervisor supervisor(String name) {
@@ -204,51 +205,51 @@ public final class ShardSupervisors {
                         events,
                         elections,
                         new ReplicaReconfiguration(channels, events, clock),
-                        counts,
+                        failoverCounts,
                         authority,
                         clock,
-                        changedAtNs));
+                        stateChangedAtNs));
     }
 
     private void runRound(ControlState state) {
         try {
-            mark(state, true);
-            mark(state, false);
+            updateFailingFlags(state, true);
+            updateFailingFlags(state, false);
             for (var shard : state.shards()) {
-                if (isAgreementDue(shard)) {
-                    agreements.agree(shard);
+                if (isVoterAgreementDue(shard)) {
+                    voterAgreements.agreeOnVoters(shard);
                 }
-                if (shard.plain() && exploring.add(shard.name())) {
-                    Thread.ofVirtual().name("discovery").start(() -> explore(shard.name()));
+                if (shard.isStandalone() && mastersInDiscovery.add(shard.name())) {
+                    Thread.ofVirtual().name("discovery").start(() -> discoverNodes(shard.name()));
                 }
             }
         } catch (IOException noAgreement) {
-            events.notice("could not record what was found: " + noAgreement.getMessage());
+            events.logNotice("could not record what was found: " + noAgreement.getMessage());
         } finally {
-            onRound.set(false);
+            isRoundRunning.set(false);
         }
     }
 
     /// Each master has its own thread, because silent replicas delay it.
-    private void explore(String name) {
-        boolean wasSlow = slowToExplore.remove(name);
-        var permits = wasSlow ? slowExplorations : explorations;
+    private void discoverNodes(String name) {
+        boolean wasSlow = slowDiscoveryMasters.remove(name);
+        var permits = wasSlow ? slowDiscoveryPermits : discoveryPermits;
         permits.acquireUninterruptibly();
         try {
             var shard = group.state().shard(name).orElse(null);
-            if (shard != null && discovery.explore(shard, wasSlow)) {
-                slowToExplore.add(name);
+            if (shard != null && discovery.discoverNodes(shard, wasSlow)) {
+                slowDiscoveryMasters.add(name);
             }
         } catch (IOException noAgreement) {
-            events.notice("could not record what was found: " + noAgreement.getMessage());
+            events.logNotice("could not record what was found: " + noAgreement.getMessage());
         } finally {
             permits.release();
-            exploring.remove(name);
+            mastersInDiscovery.remove(name);
         }
     }
 
     /// Marks all nodes that are down, or all that are up again, with one entry.
-    private void mark(ControlState state, boolean failing) throws IOException {
+    private void updateFailingFlags(ControlState state, boolean failing) throws IOException {
         var down = health.objectivelyDown();
         var ids = state.map().getNodesList().stream()
                 .filter(node -> node.getFailing() != failing && down.contains(node.getId()) == failing)
@@ -264,7 +265,7 @@ public final class ShardSupervisors {
     }
 
     /// Resolves the goal `BY_ROLE` of a request: a master should step down, and a replica should be promoted.
-    public HandOverRequest withGoal(HandOverRequest request) {
+    public HandOverRequest withResolvedGoal(HandOverRequest request) {
         if (request.getGoal() != HandOverGoal.BY_ROLE) {
             return request;
         }
@@ -279,9 +280,9 @@ public final class ShardSupervisors {
 
     /// Runs a hand-over on this sentinel, which must be the leader. Returns when the new master is active.
     ///
-    /// @param request a request whose goal was resolved by [#withGoal(HandOverRequest)]
+    /// @param request a request whose goal was resolved by [#withResolvedGoal(HandOverRequest)]
     public HandOverReply handOver(HandOverRequest request) {
-        if (!group.leads()) {
+        if (!group.isLeader()) {
             return HandOverReply.newBuilder()
                     .setNotLeading(true)
                     .setReason("this sentinel does not lead the group")
@@ -289,38 +290,38 @@ public final class ShardSupervisors {
         }
         var shard = group.state().shardOf(request.getNodeId());
         if (shard.isEmpty()) {
-            return refused("Unknown node " + request.getNodeId());
+            return refusalReply("Unknown node " + request.getNodeId());
         }
         if (health.isMonitoredClusterNode(shard.get())) {
-            return refused("the master is in cluster mode, use CLUSTER FAILOVER");
+            return refusalReply("the master is in cluster mode, use CLUSTER FAILOVER");
         }
         var name = shard.get().name();
         try {
             var handOver = new HandOver(group::state, channels, request, clock);
             var reason = supervisor(name).handOver(handOver);
-            counts.handedOver(reason.isEmpty());
-            if (reason.isEmpty() && !handOver.loss().isEmpty()) {
-                events.notice(name + ": forced failover: " + handOver.loss());
+            failoverCounts.recordHandOver(reason.isEmpty());
+            if (reason.isEmpty() && !handOver.lossWarning().isEmpty()) {
+                events.logNotice(name + ": forced failover: " + handOver.lossWarning());
             }
             var after = group.state().shard(name);
             if (after.isEmpty()) {
-                return refused("the master was removed meanwhile");
+                return refusalReply("the master was removed meanwhile");
             }
             var master = after.get().master().getId();
             return HandOverReply.newBuilder()
                     .setDone(reason.isEmpty())
                     .setReason(reason)
                     .setMaster(master)
-                    .setLoss(handOver.loss())
+                    .setLoss(handOver.lossWarning())
                     .build();
         } catch (IOException failed) {
-            return refused(String.valueOf(failed.getMessage()));
+            return refusalReply(String.valueOf(failed.getMessage()));
         } catch (InterruptedException end) {
-            return refused("this sentinel is shutting down");
+            return refusalReply("this sentinel is shutting down");
         }
     }
 
-    private static HandOverReply refused(String reason) {
+    private static HandOverReply refusalReply(String reason) {
         return HandOverReply.newBuilder().setReason(reason).build();
     }
 }

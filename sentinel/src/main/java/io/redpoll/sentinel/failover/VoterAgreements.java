@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 /// Tells masters in strict mode which replicas they may count, and commits their replies. The state machine decides
 /// what a reply changes, and refuses an outdated one. So any sentinel and any thread may do this at any time.
 public final class VoterAgreements {
-    private static final int ANSWER_MS_MAX = 1_000;
+    private static final int REPLY_TIMEOUT_MS = 1_000;
     private static final long PAUSE_NS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
     private static final long PAUSE_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
@@ -31,9 +31,9 @@ public final class VoterAgreements {
 
     /// The last question to a master.
     ///
-    /// @param version of the voters
+    /// @param votersVersion of the voters
     /// @param pauseNs how long to wait before asking again with the same version; it doubles each time
-    private record Question(long version, long atNs, long pauseNs) {}
+    private record Question(long votersVersion, long askedAtNs, long pauseNs) {}
 
     private final ControlGroup group;
     private final RpcChannels channels;
@@ -42,7 +42,7 @@ public final class VoterAgreements {
     private final MonotonicClock clock;
 
     /// By the name of the shard.
-    private final Map<String, Question> questions = new ConcurrentHashMap<>();
+    private final Map<String, Question> lastRequestsByShard = new ConcurrentHashMap<>();
 
     VoterAgreements(ControlGroup group, RpcChannels channels, Health health, Events events, MonotonicClock clock) {
         this.group = group;
@@ -55,7 +55,7 @@ public final class VoterAgreements {
     /// Whether a master and the sentinels have something to agree on.
     ///
     /// @param master the master's last status
-    public static boolean isOpen(Shard shard, StatusReply master) {
+    public static boolean needsAgreement(Shard shard, StatusReply master) {
         var entry = shard.entry();
         boolean isChanging = entry.getJoiningCount() > 0
                 || entry.getLeavingCount() > 0
@@ -69,47 +69,48 @@ public final class VoterAgreements {
     /// Whether the shard's master is to be asked now.
     boolean isDue(Shard shard) {
         var observation = health.of(shard.master(), shard).observation();
-        if (observation == null || !isOpen(shard, observation.status())) {
-            questions.remove(shard.name());
+        if (observation == null || !needsAgreement(shard, observation.status())) {
+            lastRequestsByShard.remove(shard.name());
             return false;
         }
-        return lastQuestion(shard)
-                .map(last -> clock.nowNs() - last.atNs() >= last.pauseNs())
+        return lastRequest(shard)
+                .map(last -> clock.nowNs() - last.askedAtNs() >= last.pauseNs())
                 .orElse(true);
     }
 
     /// Whether the shard's master is to be asked again in less than the usual time between two ticks. A replica that
     /// joins needs only milliseconds if there is little data.
     boolean isDueSoon(Shard shard) {
-        return lastQuestion(shard).filter(last -> last.pauseNs() < PAUSE_NS_MAX).isPresent();
+        return lastRequest(shard).filter(last -> last.pauseNs() < PAUSE_NS_MAX).isPresent();
     }
 
-    void keepShardsOf(ControlState state) {
-        questions.keySet().removeIf(name -> state.shard(name).isEmpty());
+    void forgetRemovedShards(ControlState state) {
+        lastRequestsByShard.keySet().removeIf(name -> state.shard(name).isEmpty());
     }
 
-    private Optional<Question> lastQuestion(Shard shard) {
-        return Optional.ofNullable(questions.get(shard.name()))
-                .filter(last -> last.version() == shard.entry().getVotersVersion());
+    private Optional<Question> lastRequest(Shard shard) {
+        return Optional.ofNullable(lastRequestsByShard.get(shard.name()))
+                .filter(last -> last.votersVersion() == shard.entry().getVotersVersion());
     }
 
     /// Asks the master, and commits its reply if that changes the shard. Blocks until both are done.
-    void agree(Shard shard) throws IOException {
-        long pauseNs = lastQuestion(shard)
+    void agreeOnVoters(Shard shard) throws IOException {
+        long pauseNs = lastRequest(shard)
                 .map(last -> Math.min(PAUSE_NS_MAX, last.pauseNs() * 2))
                 .orElse(PAUSE_NS_MIN);
         try {
             askAndCommit(shard);
         } finally {
-            questions.put(shard.name(), new Question(shard.entry().getVotersVersion(), clock.nowNs(), pauseNs));
+            lastRequestsByShard.put(
+                    shard.name(), new Question(shard.entry().getVotersVersion(), clock.nowNs(), pauseNs));
         }
     }
 
     private void askAndCommit(Shard shard) throws IOException {
         ControlEntry.Builder report;
         try {
-            report = shard.report(
-                    channels.node(shard, shard.master(), ANSWER_MS_MAX).agree(shard.agreeRequest()));
+            report = shard.agreementEntry(
+                    channels.nodeStub(shard, shard.master(), REPLY_TIMEOUT_MS).agree(shard.agreeRequest()));
         } catch (StatusRuntimeException unanswered) {
             return; // the health checks report a master that does not answer
         }
@@ -119,10 +120,10 @@ public final class VoterAgreements {
     }
 
     private void logChanges(Shard before, Shard now) {
-        if (now.strictReplicas() == before.strictReplicas() && now.voters().equals(before.voters())) {
+        if (now.strictReplicas() == before.strictReplicas() && now.voterIds().equals(before.voterIds())) {
             return;
         }
-        events.notice(
+        events.logNotice(
                 now.strictReplicas() == 0
                         ? now.name() + " no longer replicates strictly: writes can be lost in a failover"
                         : "%s replicates strictly: %d of its replicas have each acknowledged write, and an election needs %d of its %d voters"
@@ -130,7 +131,7 @@ public final class VoterAgreements {
                                         now.name(),
                                         now.strictReplicas(),
                                         now.votesNeeded(),
-                                        now.voters().size()));
+                                        now.voterIds().size()));
     }
 
     /// Waits until voters that were marked as leaving have left their shard. If that takes too long, it cancels their
@@ -154,7 +155,7 @@ public final class VoterAgreements {
             if (shard.entry().getVotersVersion() > versionBefore
                     && leaving.stream().noneMatch(shard::isLeaving)) {
                 // Outside a cluster, a replica that is running is found again at once.
-                boolean hasLeft = shard.plain() || leaving.stream().noneMatch(shard.nodeIds()::contains);
+                boolean hasLeft = shard.isStandalone() || leaving.stream().noneMatch(shard.nodeIds()::contains);
                 return hasLeft ? Optional.empty() : Optional.of(refusal);
             }
             askAndCommit(shard);

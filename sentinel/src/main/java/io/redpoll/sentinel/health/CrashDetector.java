@@ -22,47 +22,47 @@ final class CrashDetector {
     /// if some are slow, and is a sixth of the target time for replacing a crashed master.
     static final long CONFIRMATION_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final int COUNT_MIN = 4;
+    private static final int REFUSALS_MIN = 4;
 
     /// For how long after the first failure the attempts are repeated every [#RETRY_NS]. While a process ends, its port
     /// may still accept connections and close them.
     private static final long SUSPECT_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-    private int failures;
+    private int failureCount;
     private long failingSinceNs;
-    private int refusals;
+    private int refusalCount;
     private long refusedSinceNs;
     private volatile boolean hasAnswered;
     private volatile boolean isSuspect;
-    private volatile boolean isGone;
+    private volatile boolean hasCrashed;
 
     /// Called when the peer has answered.
-    void answered() {
+    void recordReply() {
         hasAnswered = true;
-        failures = 0;
-        refusals = 0;
+        failureCount = 0;
+        refusalCount = 0;
         isSuspect = false;
-        isGone = false;
+        hasCrashed = false;
     }
 
     /// Called when a connection has ended, or could not be opened.
     ///
     /// @param isRefused whether the peer's machine refused it
-    /// @return whether [#isSuspect()] or [#isGone()] has changed
-    boolean failed(boolean isRefused, long nowNs) {
+    /// @return whether [#isSuspect()] or [#hasCrashed()] has changed
+    boolean recordFailure(boolean isRefused, long nowNs) {
         boolean wasSuspect = isSuspect;
-        boolean wasGone = isGone;
-        if (failures++ == 0) {
+        boolean wasGone = hasCrashed;
+        if (failureCount++ == 0) {
             failingSinceNs = nowNs;
         }
-        refusals = isRefused ? refusals + 1 : 0;
-        if (refusals == 1) {
+        refusalCount = isRefused ? refusalCount + 1 : 0;
+        if (refusalCount == 1) {
             refusedSinceNs = nowNs;
         }
         // This result is kept until the peer answers, even if its machine fails, too.
-        isGone |= hasAnswered && refusals >= COUNT_MIN && nowNs - refusedSinceNs >= CONFIRMATION_NS;
-        isSuspect = hasAnswered && !isGone && nowNs - failingSinceNs < SUSPECT_NS_MAX;
-        return isSuspect != wasSuspect || isGone != wasGone;
+        hasCrashed |= hasAnswered && refusalCount >= REFUSALS_MIN && nowNs - refusedSinceNs >= CONFIRMATION_NS;
+        isSuspect = hasAnswered && !hasCrashed && nowNs - failingSinceNs < SUSPECT_NS_MAX;
+        return isSuspect != wasSuspect || hasCrashed != wasGone;
     }
 
     /// Ends a suspicion that no further failure has ended, because the peer has accepted a connection and is silent.
@@ -78,7 +78,7 @@ final class CrashDetector {
     }
 
     /// Whether the peer's process has ended.
-    boolean isGone() {
-        return isGone;
+    boolean hasCrashed() {
+        return hasCrashed;
     }
 }

@@ -39,21 +39,21 @@ public final class Health implements AutoCloseable {
     /// How often sentinels contact each other if there is no problem, to know which ones are running.
     public static final int SENTINEL_PING_PERIOD_MS = 2_000;
 
-    private static final long MS = 1_000_000;
+    private static final long NS_PER_MS = 1_000_000;
 
     /// If this process is delayed for longer than this, the delay is logged.
-    private static final long LOGGED_DELAY_NS_MIN = 500 * MS;
+    private static final long LOGGED_DELAY_NS_MIN = 500 * NS_PER_MS;
 
     /// The interval of the checks while a reply is missing.
-    private static final long SUSPECT_CHECK_NS = 10 * MS;
+    private static final long SUSPECT_CHECK_NS = 10 * NS_PER_MS;
 
     private static final long SUSPECT_CHECK_NS_PER_NODE = 25_000;
 
     /// Replies usually take less than this.
-    private static final long ANSWER_NS = 50 * MS;
+    private static final long USUAL_REPLY_NS = 50 * NS_PER_MS;
 
     /// The period of the requests to the nodes of a shard that needs attention.
-    private static final long FAST_PERIOD_NS = 50 * MS;
+    private static final long FAST_PERIOD_NS = 50 * NS_PER_MS;
 
     /// From this many such shards on, the period is longer, so that the load stays about the same.
     private static final int FAST_SHARDS_MAX = 8;
@@ -63,57 +63,57 @@ public final class Health implements AutoCloseable {
     private static final int CONNECTING_MAX = 32;
 
     /// After this time, a new node that does not answer no longer holds up the others.
-    private static final long CONNECTING_NS_MAX = 3_000 * MS;
+    private static final long CONNECTING_NS_MAX = 3_000 * NS_PER_MS;
 
-    private static final long OPINION_PERIOD_NS = 10 * MS;
+    private static final long OPINION_PERIOD_NS = 10 * NS_PER_MS;
 
     /// The interval at which the other sentinels are asked about a node that has been down for long.
-    private static final long SLOW_OPINION_PERIOD_NS = 250 * MS;
+    private static final long SLOW_OPINION_PERIOD_NS = 250 * NS_PER_MS;
 
-    private static final long SLOW_OPINIONS_AFTER_NS = 5_000 * MS;
+    private static final long SLOW_OPINIONS_AFTER_NS = 5_000 * NS_PER_MS;
 
-    private final Supplier<ControlState> states;
+    private final Supplier<ControlState> currentState;
     private final SentinelEntry self;
     private final Probes probes;
     private final Events events;
     private final MonotonicClock clock;
     private final Runnable onChange;
-    private final SuspendAwareClock time;
+    private final SuspendAwareClock suspendAwareClock;
     private final Opinions opinions;
     private final Map<String, WatchedNode> nodes = new ConcurrentHashMap<>();
     private final long startedAtNs;
 
-    private @Nullable ControlState seen;
-    private Set<WatchedNode> unreachable = Set.of();
+    private @Nullable ControlState lastSeenState;
+    private Set<WatchedNode> nodesSilentInOutage = Set.of();
 
     /// New nodes that get no requests yet, and so cannot be down.
-    private final Set<WatchedNode> queued = new LinkedHashSet<>();
+    private final Set<WatchedNode> queuedNodes = new LinkedHashSet<>();
 
     /// When the first request went to each new node that has not answered yet.
     private final Map<WatchedNode, Long> connectingSinceNs = new HashMap<>();
 
     /// The names of the shards that need attention.
-    private Set<String> unwell = Set.of();
+    private Set<String> closelyWatchedShards = Set.of();
 
     /// The period of the requests to their nodes.
     private long fastPeriodNs = FAST_PERIOD_NS;
 
     /// @param onChange called when the next [#tick()] should run at once; on the event loop
     public Health(
-            Supplier<ControlState> states,
+            Supplier<ControlState> currentState,
             SentinelEntry self,
             Probes probes,
             Events events,
             MonotonicClock clock,
             Runnable onChange) {
-        this.states = states;
+        this.currentState = currentState;
         this.self = self;
         this.probes = probes;
         this.events = events;
         this.clock = clock;
         this.onChange = onChange;
-        this.time = new SuspendAwareClock(clock);
-        this.opinions = new Opinions(clock, time, probes, onChange, this::ownKey);
+        this.suspendAwareClock = new SuspendAwareClock(clock);
+        this.opinions = new Opinions(clock, suspendAwareClock, probes, onChange, this::canonicalNodeKey);
         this.startedAtNs = clock.nowNs();
     }
 
@@ -121,65 +121,66 @@ public final class Health implements AutoCloseable {
     ///
     /// @return nanoseconds until the next call is due; the caller may also call earlier
     public long tick() {
-        long lateNs = time.begins();
+        long lateNs = suspendAwareClock.beginTick();
         if (lateNs > LOGGED_DELAY_NS_MIN) {
-            events.notice("was suspended or got no processor time for " + TimeUnit.NANOSECONDS.toMillis(lateNs)
+            events.logNotice("was suspended or got no processor time for " + TimeUnit.NANOSECONDS.toMillis(lateNs)
                     + " ms: missing replies in this time are ignored");
         }
-        var state = states.get();
-        if (state != seen) {
-            admit(state);
-            seen = state;
+        var state = currentState.get();
+        if (state != lastSeenState) {
+            updateWatchedNodes(state);
+            lastSeenState = state;
         }
-        startQueued();
+        connectToQueuedNodes();
         for (var node : nodes.values()) {
-            if (!queued.contains(node)) {
+            if (!queuedNodes.contains(node)) {
                 node.tick(periodNsMax(node));
             }
         }
         detectOwnNetworkOutage();
-        nodes.values().forEach(this::reassess);
+        nodes.values().forEach(this::updateSubjectiveDown);
         nodes.values().forEach(this::logMissingPermission);
         opinions.tick(opinionPeriodNs());
-        nodes.values().forEach(this::countVotes);
-        long pauseNs = pauseNs();
-        time.planned(pauseNs);
+        nodes.values().forEach(this::updateObjectiveDown);
+        long pauseNs = nextTickDelayNs();
+        suspendAwareClock.planNextTick(pauseNs);
         return pauseNs;
     }
 
     /// Makes the heartbeats to the nodes of these shards more frequent, until the next call.
     public void watchClosely(Set<String> shardNames) {
-        unwell = shardNames;
+        closelyWatchedShards = shardNames;
         // A power of two, because each change of the period causes a request.
-        fastPeriodNs = FAST_PERIOD_NS * Math.max(1, 2 * Integer.highestOneBit(unwell.size() / FAST_SHARDS_MAX));
+        fastPeriodNs =
+                FAST_PERIOD_NS * Math.max(1, 2 * Integer.highestOneBit(closelyWatchedShards.size() / FAST_SHARDS_MAX));
     }
 
     private long periodNsMax(WatchedNode node) {
-        return unwell.contains(node.shard().name()) ? fastPeriodNs : Long.MAX_VALUE;
+        return closelyWatchedShards.contains(node.shard().name()) ? fastPeriodNs : Long.MAX_VALUE;
     }
 
-    private void startQueued() {
-        if (queued.isEmpty()) {
+    private void connectToQueuedNodes() {
+        if (queuedNodes.isEmpty()) {
             return;
         }
-        long nowNs = time.nowNs();
+        long nowNs = suspendAwareClock.nowNs();
         connectingSinceNs
                 .entrySet()
                 .removeIf(entry -> entry.getKey().observation() != null
-                        || entry.getKey().isBroken()
+                        || entry.getKey().hasConnectionFailed()
                         || nowNs - entry.getValue() > CONNECTING_NS_MAX);
-        var next = queued.stream()
+        var next = queuedNodes.stream()
                 .sorted(Comparator.comparing(node -> node.node().getFailing())) // these may not answer
                 .limit(CONNECTING_MAX - connectingSinceNs.size())
                 .toList();
         for (var node : next) {
-            queued.remove(node);
+            queuedNodes.remove(node);
             connectingSinceNs.put(node, nowNs);
         }
     }
 
     /// Begins to monitor new nodes, and stops monitoring those that were removed or have moved.
-    private void admit(ControlState state) {
+    private void updateWatchedNodes(ControlState state) {
         var known = new HashSet<String>();
         for (var shard : state.shards()) {
             var target = state.aliasTarget(shard);
@@ -197,9 +198,9 @@ public final class Health implements AutoCloseable {
                 if (watched != null) {
                     watched.close();
                 }
-                var added = new WatchedNode(shard, node, clock, time, probes, onChange);
+                var added = new WatchedNode(shard, node, clock, suspendAwareClock, probes, onChange);
                 nodes.put(key(node), added);
-                queued.add(added);
+                queuedNodes.add(added);
             }
         }
         nodes.entrySet().removeIf(entry -> {
@@ -209,7 +210,7 @@ public final class Health implements AutoCloseable {
             }
             return gone;
         });
-        queued.removeIf(node -> !node.equals(nodes.get(key(node.node()))));
+        queuedNodes.removeIf(node -> !node.equals(nodes.get(key(node.node()))));
         opinions.of(state.sentinels().stream()
                 .filter(sentinel -> !sentinel.getId().equals(self.getId()))
                 .toList());
@@ -223,22 +224,22 @@ public final class Health implements AutoCloseable {
     }
 
     private void detectOwnNetworkOutage() {
-        boolean isRestored = unreachable.stream().anyMatch(node -> !isCutOff(node));
+        boolean isRestored = nodesSilentInOutage.stream().anyMatch(node -> !isCutOff(node));
         var silent = nodes.values().stream().filter(Health::isCutOff).collect(Collectors.toSet());
         if (isRestored && !silent.isEmpty()) {
             silent.forEach(WatchedNode::restartTimeoutOnce);
-            events.notice("the network works again: most nodes had not answered, and the first ones answer now."
+            events.logNotice("the network works again: most nodes had not answered, and the first ones answer now."
                     + " Restarting the timeout of the other "
                     + silent.size() + " nodes");
         }
-        unreachable = !isRestored && nodes.size() > 1 && 2 * silent.size() > nodes.size() ? silent : Set.of();
+        nodesSilentInOutage = !isRestored && nodes.size() > 1 && 2 * silent.size() > nodes.size() ? silent : Set.of();
     }
 
     private static boolean isCutOff(WatchedNode node) {
         return !node.isRefused() && node.silenceNs() > node.downAfterNs() / 2;
     }
 
-    private void reassess(WatchedNode node) {
+    private void updateSubjectiveDown(WatchedNode node) {
         boolean down = node.hasCrashed() || node.silenceNs() > node.downAfterNs();
         if (down == node.down) {
             return;
@@ -251,14 +252,14 @@ public final class Health implements AutoCloseable {
     private void logMissingPermission(WatchedNode node) {
         var refusal = node.missingPermission();
         if (!refusal.isEmpty() && !refusal.equals(node.loggedRefusal)) {
-            events.notice("Cannot change the role of " + node.node().getHost() + ":"
+            events.logNotice("Cannot change the role of " + node.node().getHost() + ":"
                     + node.node().getPort() + " in a failover: " + refusal);
         }
         node.loggedRefusal = refusal;
     }
 
     private long opinionPeriodNs() {
-        long periodNs = SENTINEL_PING_PERIOD_MS * MS;
+        long periodNs = SENTINEL_PING_PERIOD_MS * NS_PER_MS;
         for (var node : nodes.values()) {
             if (node.down) {
                 boolean isSettled = node.objectivelyDown || clock.nowNs() - node.downSinceNs > SLOW_OPINIONS_AFTER_NS;
@@ -268,7 +269,7 @@ public final class Health implements AutoCloseable {
         return periodNs;
     }
 
-    private void countVotes(WatchedNode node) {
+    private void updateObjectiveDown(WatchedNode node) {
         int quorum = node.shard().directives().quorum();
         int votes = node.down ? 1 + opinions.against(key(node.node())) : 0;
         boolean objectivelyDown = node.down && votes >= quorum;
@@ -288,18 +289,18 @@ public final class Health implements AutoCloseable {
 
     /// The time until the next request is due, or until a node may count as down. The opinions of other sentinels
     /// expire after a second, so they are asked again before that.
-    private long pauseNs() {
-        if (opinions.isSuspect()) {
+    private long nextTickDelayNs() {
+        if (opinions.isAnySentinelSuspect()) {
             return suspectCheckNs();
         }
         long nowNs = clock.nowNs();
-        long pauseNs = queued.isEmpty() ? opinionPeriodNs() : suspectCheckNs();
+        long pauseNs = queuedNodes.isEmpty() ? opinionPeriodNs() : suspectCheckNs();
         for (var node : nodes.values()) {
-            long periodNs = Math.min(node.periodNs(), periodNsMax(node));
+            long periodNs = Math.min(node.pingPeriodNs(), periodNsMax(node));
             pauseNs = Math.min(pauseNs, periodNs - Math.floorMod(nowNs, periodNs));
             boolean isSuspect = node.down
                     ? !node.objectivelyDown && nowNs - node.downSinceNs < SLOW_OPINIONS_AFTER_NS
-                    : node.isSuspect() || node.silenceNs() > node.graceNs() + ANSWER_NS;
+                    : node.isSuspect() || node.silenceNs() > node.silenceBackdateNs() + USUAL_REPLY_NS;
             if (isSuspect) {
                 return suspectCheckNs();
             }
@@ -340,14 +341,14 @@ public final class Health implements AutoCloseable {
 
     /// Whether `sentinel monitor` names a master in cluster mode, about which only its cluster may decide.
     public boolean isMonitoredClusterNode(Shard shard) {
-        var last = shard.plain() ? lastObservation(shard.master()) : null;
+        var last = shard.isStandalone() ? lastObservation(shard.master()) : null;
         return last != null && last.status().getClusterEnabled();
     }
 
     /// Why a node does not let this sentinel change its role, with the directive to change; empty if it does.
-    public String refusal(NodeEntry node) {
+    public String refusalReason(NodeEntry node) {
         var watched = nodes.get(key(node));
-        return watched == null ? "" : watched.refusal();
+        return watched == null ? "" : watched.refusalReason();
     }
 
     /// How long the node has been silent, and how long it has been down (0: it is not).
@@ -361,28 +362,28 @@ public final class Health implements AutoCloseable {
                 watched.down ? Math.max(1, TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - watched.downSinceNs)) : 0);
     }
 
-    public record Silence(long ms, long downMs) {}
+    public record Silence(long silentMs, long downMs) {}
 
     /// The last INFO replication from a node outside a cluster; its text is empty if there is none.
-    public ReplicationInfo info(NodeEntry node) {
+    public ReplicationInfo replicationInfo(NodeEntry node) {
         var watched = nodes.get(key(node));
-        return watched == null ? ReplicationInfo.NONE : watched.info();
+        return watched == null ? ReplicationInfo.NONE : watched.replicationInfo();
     }
 
     /// Why another sentinel refuses this one, with the directive to change; empty if it does not.
-    public String refusal(SentinelEntry sentinel) {
-        return opinions.refusal(sentinel);
+    public String refusalReason(SentinelEntry sentinel) {
+        return opinions.refusalReason(sentinel);
     }
 
     /// The time since another sentinel's last reply.
     public long sentinelSilenceMs(String id) {
-        long age = opinions.ageMs(id);
+        long age = opinions.lastReplyAgeMs(id);
         return age >= 0 ? age : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - startedAtNs);
     }
 
     /// The other sentinels whose processes have ended.
     public List<SentinelEntry> crashedSentinels() {
-        return opinions.crashed();
+        return opinions.crashedSentinels();
     }
 
     /// Whether the process of a master has ended in the last few seconds, and a quorum considers that master down.
@@ -394,7 +395,7 @@ public final class Health implements AutoCloseable {
 
     /// A node that has been down for some seconds, although a majority of the sentinels reach it; empty if there is
     /// none.
-    public Optional<NodeEntry> onlySubjectivelyDown() {
+    public Optional<NodeEntry> nodeOnlyOthersReach() {
         return nodes.values().stream()
                 .filter(node -> node.down && clock.nowNs() - node.downSinceNs > SLOW_OPINIONS_AFTER_NS)
                 .map(WatchedNode::node)
@@ -404,7 +405,7 @@ public final class Health implements AutoCloseable {
 
     /// The other sentinels that considered a node to be up within the last second.
     public List<SentinelEntry> sentinelsReaching(NodeEntry node) {
-        return opinions.reaching(key(node));
+        return opinions.sentinelsReaching(key(node));
     }
 
     /// The nodes that are down, for requests of other sentinels.
@@ -423,7 +424,7 @@ public final class Health implements AutoCloseable {
                 .collect(Collectors.toSet());
     }
 
-    private Optional<String> ownKey(String key) {
+    private Optional<String> canonicalNodeKey(String key) {
         return Optional.ofNullable(nodes.get(key)).map(watched -> key(watched.node()));
     }
 

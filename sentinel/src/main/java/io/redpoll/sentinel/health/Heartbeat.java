@@ -15,14 +15,14 @@ import java.util.function.Predicate;
 final class Heartbeat<R> implements Probe.Listener<R> {
     /// After this time, a request is repeated over a new connection. That helps only if a proxy has lost the old one,
     /// because the [Probes] notice a network outage sooner. It would not help a slow peer.
-    private static final long REPLY_NS_MAX = TimeUnit.SECONDS.toNanos(8);
+    private static final long REPLY_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(8);
 
     private final MonotonicClock clock;
-    private final SuspendAwareClock time;
-    private final Predicate<R> accepts;
-    private final Runnable onBreak;
+    private final SuspendAwareClock suspendAwareClock;
+    private final Predicate<R> replyHandler;
+    private final Runnable onConnectionFailure;
     private final Probe probe;
-    private final CrashDetector refusals = new CrashDetector();
+    private final CrashDetector crashDetector = new CrashDetector();
 
     private boolean isInFlight;
     private boolean isRetryDue;
@@ -33,7 +33,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     private volatile long silentSinceNs;
     private volatile boolean isSilent;
     private volatile boolean isRefused;
-    private volatile boolean isBroken;
+    private volatile boolean hasConnectionFailed;
 
     /// Whether the first request is still open. Its reply may take long, because both processes may have just started,
     /// and may be opening many connections.
@@ -41,21 +41,22 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     private volatile String misconfiguration = "";
 
-    /// @param open creates the probe
-    /// @param accepts processes a reply; returns false if it comes from another process and must be ignored
-    /// @param onBreak called when a connection fails, and when the peer's process has or may have ended
+    /// @param probeFactory creates the probe
+    /// @param replyHandler processes a reply; returns false if it comes from another process and must be ignored
+    /// @param onConnectionFailure called when a connection fails, and when the peer's process has or may have
+    ///     ended
     Heartbeat(
             MonotonicClock clock,
-            SuspendAwareClock time,
-            Function<Probe.Listener<R>, Probe> open,
-            Predicate<R> accepts,
-            Runnable onBreak) {
+            SuspendAwareClock suspendAwareClock,
+            Function<Probe.Listener<R>, Probe> probeFactory,
+            Predicate<R> replyHandler,
+            Runnable onConnectionFailure) {
         this.clock = clock;
-        this.time = time;
-        this.accepts = accepts;
-        this.onBreak = onBreak;
-        this.answeredAtNs = time.nowNs();
-        this.probe = open.apply(this);
+        this.suspendAwareClock = suspendAwareClock;
+        this.replyHandler = replyHandler;
+        this.onConnectionFailure = onConnectionFailure;
+        this.answeredAtNs = suspendAwareClock.nowNs();
+        this.probe = probeFactory.apply(this);
         this.isRetryDue = true;
     }
 
@@ -63,10 +64,10 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     /// several of them wakes up only once. Sends more often while the peer's process may have ended.
     void tick(long usualPeriodNs) {
         long nowNs = clock.nowNs();
-        refusals.endSuspicionIfDue(time.nowNs());
-        long periodNs = refusals.isSuspect() ? Math.min(usualPeriodNs, CrashDetector.RETRY_NS) : usualPeriodNs;
-        if (isInFlight && nowNs - askedAtNs > REPLY_NS_MAX) {
-            probe.reset();
+        crashDetector.endSuspicionIfDue(suspendAwareClock.nowNs());
+        long periodNs = crashDetector.isSuspect() ? Math.min(usualPeriodNs, CrashDetector.RETRY_NS) : usualPeriodNs;
+        if (isInFlight && nowNs - askedAtNs > REPLY_TIMEOUT_NS) {
+            probe.resetConnection();
             isFirstContact = false;
             isInFlight = false;
             isRetryDue = true;
@@ -76,13 +77,13 @@ final class Heartbeat<R> implements Probe.Listener<R> {
             isInFlight = true;
             isRetryDue = false;
             askedAtNs = nowNs;
-            missing();
-            probe.ask();
+            markSilent();
+            probe.sendRequest();
         }
     }
 
     /// Sends the next request as soon as the last one is answered.
-    void askSoon() {
+    void scheduleNextRequest() {
         isRetryDue = true;
     }
 
@@ -91,26 +92,26 @@ final class Heartbeat<R> implements Probe.Listener<R> {
         return askedAtNs;
     }
 
-    private void missing() {
+    private void markSilent() {
         if (!isSilent) {
-            silentSinceNs = time.nowNs();
+            silentSinceNs = suspendAwareClock.nowNs();
             isSilent = true;
         }
     }
 
     @Override
-    public void answered(R reply) {
+    public void onReply(R reply) {
         isFirstContact = false;
         isInFlight = false;
 
-        refusals.answered();
+        crashDetector.recordReply();
         misconfiguration = "";
-        if (accepts.test(reply)) {
-            answeredAtNs = time.nowNs();
+        if (replyHandler.test(reply)) {
+            answeredAtNs = suspendAwareClock.nowNs();
             wasTimeoutRestarted = false;
             isSilent = false;
             isRefused = false;
-            isBroken = false;
+            hasConnectionFailed = false;
         }
     }
 
@@ -121,19 +122,19 @@ final class Heartbeat<R> implements Probe.Listener<R> {
         isInFlight = false;
 
         isRefused = refused;
-        isBroken = true;
-        missing();
-        boolean hasChanged = refusals.failed(refused, time.nowNs());
+        hasConnectionFailed = true;
+        markSilent();
+        boolean hasChanged = crashDetector.recordFailure(refused, suspendAwareClock.nowNs());
         // Limit the rate of retries, because a peer with too many clients replies with an error and disconnects every
         // time.
         isRetryDue |= wasIdle && clock.nowNs() - askedAtNs >= CrashDetector.RETRY_NS;
         if (isRetryDue || hasChanged) {
-            onBreak.run();
+            onConnectionFailure.run();
         }
     }
 
     @Override
-    public void misconfigured(String reason) {
+    public void onMisconfiguration(String reason) {
         misconfiguration = reason;
     }
 
@@ -152,17 +153,17 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     /// @param graceNs how far to backdate the silence, because the peer may have failed before this was noticed
     long silenceNs(long graceNs) {
         return isSilent && !isFirstContact
-                ? Math.max(0, time.nowNs() - Math.max(answeredAtNs, silentSinceNs - graceNs))
+                ? Math.max(0, suspendAwareClock.nowNs() - Math.max(answeredAtNs, silentSinceNs - graceNs))
                 : 0;
     }
 
     long sinceAnswerNs() {
-        return Math.max(0, time.nowNs() - answeredAtNs);
+        return Math.max(0, suspendAwareClock.nowNs() - answeredAtNs);
     }
 
     /// Whether the connection has failed since the last reply, so that the peer may have been restarted.
-    boolean isBroken() {
-        return isBroken;
+    boolean hasConnectionFailed() {
+        return hasConnectionFailed;
     }
 
     /// Whether the peer's machine refuses connections, because the process has ended.
@@ -172,12 +173,12 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     /// Whether the peer's process may have ended, which will be known soon.
     boolean isSuspect() {
-        return refusals.isSuspect();
+        return crashDetector.isSuspect();
     }
 
     /// Whether the peer's process has ended: its machine has refused connections for long enough.
-    boolean isGone() {
-        return refusals.isGone();
+    boolean hasCrashed() {
+        return crashDetector.hasCrashed();
     }
 
     /// Like [#restartTimeout()], but at most once between two replies.
@@ -190,7 +191,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     /// Restarts the measurement from zero.
     void restartTimeout() {
-        long nowNs = time.nowNs();
+        long nowNs = suspendAwareClock.nowNs();
         answeredAtNs = nowNs;
         silentSinceNs = nowNs;
     }

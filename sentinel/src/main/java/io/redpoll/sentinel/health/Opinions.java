@@ -20,119 +20,124 @@ import org.jspecify.annotations.Nullable;
 /// result.
 final class Opinions implements AutoCloseable {
 
-    private static final long FRESH_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long OPINION_AGE_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private final MonotonicClock clock;
-    private final SuspendAwareClock time;
+    private final SuspendAwareClock suspendAwareClock;
     private final Probes probes;
-    private final Runnable onBreak;
-    private final Function<String, Optional<String>> ownKey;
-    private final Map<SentinelEntry, Other> others = new ConcurrentHashMap<>();
+    private final Runnable onConnectionFailure;
+    private final Function<String, Optional<String>> canonicalNodeKey;
+    private final Map<SentinelEntry, Other> otherSentinels = new ConcurrentHashMap<>();
 
     private final class Other {
         final Heartbeat<OpinionsReply> heartbeat;
-        volatile @Nullable Opinion last;
+        volatile @Nullable Opinion lastOpinion;
 
         Other(SentinelEntry sentinel) {
-            heartbeat =
-                    new Heartbeat<>(clock, time, listener -> probes.opinions(sentinel, listener), this::heard, onBreak);
+            heartbeat = new Heartbeat<>(
+                    clock,
+                    suspendAwareClock,
+                    listener -> probes.newOpinionsProbe(sentinel, listener),
+                    this::recordOpinion,
+                    onConnectionFailure);
         }
 
-        private boolean heard(OpinionsReply reply) {
+        private boolean recordOpinion(OpinionsReply reply) {
             var down = reply.getDownList().stream()
-                    .flatMap(node -> ownKey.apply(node).stream())
+                    .flatMap(node -> canonicalNodeKey.apply(node).stream())
                     .collect(Collectors.toSet());
-            last = new Opinion(down, heartbeat.askedAtNs());
+            lastOpinion = new Opinion(down, heartbeat.askedAtNs());
             return true;
         }
     }
 
     /// @param askedAtNs time of the request, because a slow reply may be out of date
-    private record Opinion(Set<String> down, long askedAtNs) {}
+    private record Opinion(Set<String> downNodeKeys, long askedAtNs) {}
 
-    /// @param onBreak called when a connection fails, and when a sentinel has or may have crashed
-    /// @param ownKey returns this sentinel's copy of a node's key, so that no text of a reply is kept; empty for a
-    ///     node that it does not monitor
+    /// @param onConnectionFailure called when a connection fails, and when a sentinel has or may have crashed
+    /// @param canonicalNodeKey returns this sentinel's copy of a node's key, so that no text of a reply is kept;
+    ///     empty for a node that it does not monitor
     Opinions(
             MonotonicClock clock,
-            SuspendAwareClock time,
+            SuspendAwareClock suspendAwareClock,
             Probes probes,
-            Runnable onBreak,
-            Function<String, Optional<String>> ownKey) {
-        this.ownKey = ownKey;
+            Runnable onConnectionFailure,
+            Function<String, Optional<String>> canonicalNodeKey) {
+        this.canonicalNodeKey = canonicalNodeKey;
         this.clock = clock;
-        this.time = time;
+        this.suspendAwareClock = suspendAwareClock;
         this.probes = probes;
-        this.onBreak = onBreak;
+        this.onConnectionFailure = onConnectionFailure;
     }
 
     /// Sets the other sentinels.
     void of(Collection<SentinelEntry> sentinels) {
-        others.entrySet().removeIf(entry -> {
+        otherSentinels.entrySet().removeIf(entry -> {
             boolean gone = !sentinels.contains(entry.getKey());
             if (gone) {
                 entry.getValue().heartbeat.close();
             }
             return gone;
         });
-        sentinels.forEach(sentinel -> others.computeIfAbsent(sentinel, Other::new));
+        sentinels.forEach(sentinel -> otherSentinels.computeIfAbsent(sentinel, Other::new));
     }
 
     /// Sends requests to all of them, if that is due.
     void tick(long periodNs) {
-        others.values().forEach(other -> other.heartbeat.tick(periodNs));
+        otherSentinels.values().forEach(other -> other.heartbeat.tick(periodNs));
     }
 
     /// The time since the request to which a sentinel last replied; −1 if it never did.
-    long ageMs(String id) {
-        return others.entrySet().stream()
+    long lastReplyAgeMs(String id) {
+        return otherSentinels.entrySet().stream()
                 .filter(entry -> entry.getKey().getId().equals(id))
-                .map(entry -> entry.getValue().last)
+                .map(entry -> entry.getValue().lastOpinion)
                 .mapToLong(last -> last == null ? -1 : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.askedAtNs()))
                 .findFirst()
                 .orElse(-1);
     }
 
     /// Why another sentinel refuses this one; empty if it does not.
-    String refusal(SentinelEntry sentinel) {
-        var other = others.get(sentinel);
+    String refusalReason(SentinelEntry sentinel) {
+        var other = otherSentinels.get(sentinel);
         return other == null ? "" : other.heartbeat.misconfiguration();
     }
 
     /// The sentinels whose processes have ended.
-    List<SentinelEntry> crashed() {
-        return others.entrySet().stream()
-                .filter(entry -> entry.getValue().heartbeat.isGone())
+    List<SentinelEntry> crashedSentinels() {
+        return otherSentinels.entrySet().stream()
+                .filter(entry -> entry.getValue().heartbeat.hasCrashed())
                 .map(Map.Entry::getKey)
                 .toList();
     }
 
     /// Whether a sentinel may have crashed, which will be known soon.
-    boolean isSuspect() {
-        return others.values().stream().anyMatch(other -> other.heartbeat.isSuspect());
+    boolean isAnySentinelSuspect() {
+        return otherSentinels.values().stream().anyMatch(other -> other.heartbeat.isSuspect());
     }
 
     /// How many of the others considered the node to be down within the last second.
-    int against(String node) {
-        return sentinelsWith(opinion -> opinion.down().contains(node)).size();
+    int against(String nodeKey) {
+        return sentinelsWith(opinion -> opinion.downNodeKeys().contains(nodeKey))
+                .size();
     }
 
     /// Which of the others considered the node to be up within the last second.
-    List<SentinelEntry> reaching(String node) {
-        return sentinelsWith(opinion -> !opinion.down().contains(node));
+    List<SentinelEntry> sentinelsReaching(String nodeKey) {
+        return sentinelsWith(opinion -> !opinion.downNodeKeys().contains(nodeKey));
     }
 
     /// Whether this many are a majority of all sentinels.
     boolean isMajority(int count) {
-        return 2 * count > others.size() + 1;
+        return 2 * count > otherSentinels.size() + 1;
     }
 
     private List<SentinelEntry> sentinelsWith(Predicate<Opinion> condition) {
         long now = clock.nowNs();
-        return others.entrySet().stream()
+        return otherSentinels.entrySet().stream()
                 .filter(entry -> {
-                    var last = entry.getValue().last;
-                    return last != null && now - last.askedAtNs() < FRESH_NS && condition.test(last);
+                    var last = entry.getValue().lastOpinion;
+                    return last != null && now - last.askedAtNs() < OPINION_AGE_NS_MAX && condition.test(last);
                 })
                 .map(Map.Entry::getKey)
                 .toList();

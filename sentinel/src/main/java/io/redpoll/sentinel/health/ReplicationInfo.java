@@ -14,9 +14,11 @@ public final class ReplicationInfo {
     private static final int REPLICAS_MAX = 256;
 
     /// Neither pattern backtracks or searches beyond the next line, because any server can be monitored.
-    private static final Pattern REPLICA = Pattern.compile("(?m)^slave\\d++:ip=([^,\\s]{1,255}+),port=(\\d{1,5})");
+    private static final Pattern REPLICA_PATTERN =
+            Pattern.compile("(?m)^slave\\d++:ip=([^,\\s]{1,255}+),port=(\\d{1,5})");
 
-    private static final Pattern MASTER = Pattern.compile("(?m)^master_host:(\\S++)\\R?+master_port:(\\d{1,5})");
+    private static final Pattern MASTER_PATTERN =
+            Pattern.compile("(?m)^master_host:(\\S++)\\R?+master_port:(\\d{1,5})");
 
     static final ReplicationInfo NONE = new ReplicationInfo("");
 
@@ -45,11 +47,11 @@ public final class ReplicationInfo {
 
     /// The address of a replica's master, without its id.
     public Optional<NodeEntry> master() {
-        return MASTER.matcher(text).results().findFirst().map(ReplicationInfo::address);
+        return MASTER_PATTERN.matcher(text).results().findFirst().map(ReplicationInfo::address);
     }
 
     private Stream<MatchResult> replicaLines() {
-        return REPLICA.matcher(text).results().limit(REPLICAS_MAX);
+        return REPLICA_PATTERN.matcher(text).results().limit(REPLICAS_MAX);
     }
 
     private static NodeEntry address(MatchResult hostAndPort) {

@@ -9,37 +9,37 @@ import io.redpoll.platform.time.MonotonicClock;
 /// of the processor time that it needs, the clock runs at half speed, and a node has twice as long to answer.
 final class SuspendAwareClock {
     /// The usual inaccuracy of timers.
-    private static final long USUAL_NS = 2_000_000;
+    private static final long TIMER_TOLERANCE_NS = 2_000_000;
 
     private final MonotonicClock clock;
-    private volatile long delayedNs;
-    private volatile long plannedNs;
+    private volatile long totalDelayNs;
+    private volatile long nextTickAtNs;
 
     SuspendAwareClock(MonotonicClock clock) {
         this.clock = clock;
-        this.plannedNs = clock.nowNs();
+        this.nextTickAtNs = clock.nowNs();
     }
 
     /// The current time of this clock. It stops at the moment when the event loop is due to run and continues when
     /// the loop runs. So a reply that is read before the delayed loop runs does not count as late.
     long nowNs() {
-        return plannedNs + Math.min(clock.nowNs() - plannedNs, USUAL_NS) - delayedNs;
+        return nextTickAtNs + Math.min(clock.nowNs() - nextTickAtNs, TIMER_TOLERANCE_NS) - totalDelayNs;
     }
 
     /// Sets when the event loop should run again.
-    void planned(long pauseNs) {
-        plannedNs = clock.nowNs() + pauseNs;
+    void planNextTick(long pauseNs) {
+        nextTickAtNs = clock.nowNs() + pauseNs;
     }
 
     /// Called at the beginning of each run of the event loop, including a run that is earlier than planned.
     ///
     /// @return by how many nanoseconds the run is late
-    long begins() {
+    long beginTick() {
         long nowNs = clock.nowNs();
-        long lateNs = Math.max(0, nowNs - plannedNs - USUAL_NS);
-        long delayedSoFarNs = delayedNs;
-        plannedNs = nowNs;
-        delayedNs = delayedSoFarNs + lateNs;
+        long lateNs = Math.max(0, nowNs - nextTickAtNs - TIMER_TOLERANCE_NS);
+        long delayedSoFarNs = totalDelayNs;
+        nextTickAtNs = nowNs;
+        totalDelayNs = delayedSoFarNs + lateNs;
         return lateNs;
     }
 }

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Used by the event loop; any thread may read.
 final class WatchedNode implements AutoCloseable {
-    private static final long MS = 1_000_000;
+    private static final long NS_PER_MS = 1_000_000;
 
     /// How many PINGs are sent for each gRPC request while there is no problem.
-    private static final int PINGS = 4;
+    private static final int PINGS_PER_STATUS_REQUEST = 4;
 
     private static final long PERIOD_MS_MIN = 20;
     private static final long PERIOD_MS_MAX = 1_000;
@@ -26,14 +26,14 @@ final class WatchedNode implements AutoCloseable {
 
     private final MonotonicClock clock;
     private final Runnable onChange;
-    private final Heartbeat<StatusReply> status;
-    private final Heartbeat<String> ping;
+    private final Heartbeat<StatusReply> statusHeartbeat;
+    private final Heartbeat<String> pingHeartbeat;
     private final @Nullable Heartbeat<String> infoHeartbeat;
 
     private volatile Shard shard;
     private volatile NodeEntry node;
     private volatile @Nullable Observation observation;
-    private volatile ReplicationInfo info = ReplicationInfo.NONE;
+    private volatile ReplicationInfo replicationInfo = ReplicationInfo.NONE;
     volatile boolean down;
     volatile boolean objectivelyDown;
     volatile long downSinceNs;
@@ -49,20 +49,32 @@ final class WatchedNode implements AutoCloseable {
             Shard shard,
             NodeEntry node,
             MonotonicClock clock,
-            SuspendAwareClock time,
+            SuspendAwareClock suspendAwareClock,
             Probes probes,
             Runnable onChange) {
         this.shard = shard;
         this.node = node;
         this.clock = clock;
         this.onChange = onChange;
-        status = new Heartbeat<>(
-                clock, time, listener -> probes.status(node, this::shard, listener), this::heard, onChange);
-        ping = new Heartbeat<>(
-                clock, time, listener -> probes.ping(node, this::directives, listener), reply -> true, onChange);
-        infoHeartbeat = shard.plain()
+        statusHeartbeat = new Heartbeat<>(
+                clock,
+                suspendAwareClock,
+                listener -> probes.newStatusProbe(node, this::shard, listener),
+                this::onStatusReply,
+                onChange);
+        pingHeartbeat = new Heartbeat<>(
+                clock,
+                suspendAwareClock,
+                listener -> probes.newPingProbe(node, this::directives, listener),
+                reply -> true,
+                onChange);
+        infoHeartbeat = shard.isStandalone()
                 ? new Heartbeat<>(
-                        clock, time, listener -> probes.info(node, this::shard, listener), this::onInfo, () -> {})
+                        clock,
+                        suspendAwareClock,
+                        listener -> probes.newInfoProbe(node, this::shard, listener),
+                        this::onInfo,
+                        () -> {})
                 : null;
     }
 
@@ -86,23 +98,24 @@ final class WatchedNode implements AutoCloseable {
     void update(Shard newShard, NodeEntry newNode) {
         if (!newShard.directives().equals(shard.directives())) {
             restartTimeout();
-            status.askSoon(); // the request tells the node the duration of its write lease
+            statusHeartbeat.scheduleNextRequest(); // the request tells the node the duration of its write lease
         }
         shard = newShard;
         node = newNode;
-        if (info.text().length() > Probes.infoBytesMax(node, shard)) {
-            info = ReplicationInfo.NONE; // until the next reply; otherwise each former master could keep a long one
+        if (replicationInfo.text().length() > Probes.infoBytesMax(node, shard)) {
+            replicationInfo =
+                    ReplicationInfo.NONE; // until the next reply; otherwise each former master could keep a long one
         }
     }
 
     /// Processes a reply. Returns false if it comes from another node that now has this address.
-    private boolean heard(StatusReply reply) {
+    private boolean onStatusReply(StatusReply reply) {
         isReplaced = !node.getId().isEmpty() && !node.getId().equals(reply.getNodeId());
         if (isReplaced) {
             return false;
         }
         var before = observation;
-        observation = new Observation(reply, status.askedAtNs());
+        observation = new Observation(reply, statusHeartbeat.askedAtNs());
         if (before == null || !sameRole(before.status(), reply)) {
             onChange.run();
         }
@@ -118,8 +131,8 @@ final class WatchedNode implements AutoCloseable {
     }
 
     private boolean onInfo(String reply) {
-        boolean isFirst = info.text().isEmpty();
-        info = new ReplicationInfo(reply);
+        boolean isFirst = replicationInfo.text().isEmpty();
+        replicationInfo = new ReplicationInfo(reply);
         if (isFirst) {
             onChange.run();
         }
@@ -130,62 +143,65 @@ final class WatchedNode implements AutoCloseable {
     ///
     /// @param periodNsMax shortens the periods while the shard needs attention
     void tick(long periodNsMax) {
-        long periodNs = Math.min(periodNs(), periodNsMax);
+        long periodNs = Math.min(pingPeriodNs(), periodNsMax);
 
-        status.tick(periodNsMax < Long.MAX_VALUE || status.isSilent() ? periodNs : PINGS * periodNs);
-        ping.tick(periodNs);
+        statusHeartbeat.tick(
+                periodNsMax < Long.MAX_VALUE || statusHeartbeat.isSilent()
+                        ? periodNs
+                        : PINGS_PER_STATUS_REQUEST * periodNs);
+        pingHeartbeat.tick(periodNs);
         if (infoHeartbeat != null) {
-            infoHeartbeat.tick(INFO_PERIOD_MS * MS);
+            infoHeartbeat.tick(INFO_PERIOD_MS * NS_PER_MS);
         }
     }
 
     /// The usual period of PING.
-    long periodNs() {
-        return Math.clamp(directives().downAfterMs(), PERIOD_MS_MIN, PERIOD_MS_MAX) * MS;
+    long pingPeriodNs() {
+        return Math.clamp(directives().downAfterMs(), PERIOD_MS_MIN, PERIOD_MS_MAX) * NS_PER_MS;
     }
 
     /// How long the node has not answered on one of its connections.
     long silenceNs() {
-        return Math.max(status.silenceNs(graceNs()), ping.silenceNs(graceNs()));
+        return Math.max(statusHeartbeat.silenceNs(silenceBackdateNs()), pingHeartbeat.silenceNs(silenceBackdateNs()));
     }
 
     /// How far a silence is backdated, because the node may have failed before this was noticed. This determines which
     /// short pauses of a node are tolerated.
-    long graceNs() {
+    long silenceBackdateNs() {
         return downAfterNs() / 4;
     }
 
     long downAfterNs() {
-        return directives().downAfterMs() * MS;
+        return directives().downAfterMs() * NS_PER_MS;
     }
 
     long sinceAnswerNs() {
-        return Math.max(status.sinceAnswerNs(), ping.sinceAnswerNs());
+        return Math.max(statusHeartbeat.sinceAnswerNs(), pingHeartbeat.sinceAnswerNs());
     }
 
     /// Whether the node's machine refuses connections, because the process has ended.
     boolean isRefused() {
-        return status.isRefused() || ping.isRefused();
+        return statusHeartbeat.isRefused() || pingHeartbeat.isRefused();
     }
 
     /// Whether the connection for status requests has failed since the last reply.
-    boolean isBroken() {
-        return status.isBroken();
+    boolean hasConnectionFailed() {
+        return statusHeartbeat.hasConnectionFailed();
     }
 
     /// Whether the node may have crashed, which will be known soon.
     boolean isSuspect() {
-        return directives().detectsCrashes() && (status.isSuspect() || ping.isSuspect());
+        return directives().detectsCrashes() && (statusHeartbeat.isSuspect() || pingHeartbeat.isSuspect());
     }
 
     /// Whether the node's process has ended: both connections are refused.
     boolean hasCrashed() {
-        return directives().detectsCrashes() && status.isGone() && ping.isGone();
+        return directives().detectsCrashes() && statusHeartbeat.hasCrashed() && pingHeartbeat.hasCrashed();
     }
 
     /// Why the node does not let this sentinel change its role; empty if it does, or if that is not known.
-    String refusal() {
-        var login = status.misconfiguration();
+    String refusalReason() {
+        var login = statusHeartbeat.misconfiguration();
         return login.isEmpty() ? missingPermission() : login;
     }
 
@@ -195,13 +211,13 @@ final class WatchedNode implements AutoCloseable {
     }
 
     void restartTimeoutOnce() {
-        status.restartTimeoutOnce();
-        ping.restartTimeoutOnce();
+        statusHeartbeat.restartTimeoutOnce();
+        pingHeartbeat.restartTimeoutOnce();
     }
 
     private void restartTimeout() {
-        status.restartTimeout();
-        ping.restartTimeout();
+        statusHeartbeat.restartTimeout();
+        pingHeartbeat.restartTimeout();
     }
 
     /// The last reply of this node.
@@ -215,21 +231,24 @@ final class WatchedNode implements AutoCloseable {
     @Nullable
     Observation freshObservation() {
         var last = observation;
-        if (last == null || status.isBroken()) {
+        if (last == null || statusHeartbeat.hasConnectionFailed()) {
             return null;
         }
-        return clock.nowNs() - last.askedAtNs() < Math.max(200 * MS, (PINGS + 1) * periodNs()) ? last : null;
+        return clock.nowNs() - last.askedAtNs()
+                        < Math.max(200 * NS_PER_MS, (PINGS_PER_STATUS_REQUEST + 1) * pingPeriodNs())
+                ? last
+                : null;
     }
 
     /// The last INFO replication. Requested only from nodes outside a cluster, to find their replicas.
-    ReplicationInfo info() {
-        return info;
+    ReplicationInfo replicationInfo() {
+        return replicationInfo;
     }
 
     @Override
     public void close() {
-        status.close();
-        ping.close();
+        statusHeartbeat.close();
+        pingHeartbeat.close();
         if (infoHeartbeat != null) {
             infoHeartbeat.close();
         }

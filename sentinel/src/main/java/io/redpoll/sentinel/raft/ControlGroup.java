@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 public final class ControlGroup implements AutoCloseable {
 
     /// The timeout for transferring the leadership.
-    private static final long LEADERSHIP_MS_MAX = 3_000;
+    private static final long LEADER_TRANSFER_TIMEOUT_MS = 3_000;
 
     /// How often a leader that hands over checks whether the others still run. They may be stopping, too.
     private static final long SUCCESSOR_CHECK_MS = 250;
@@ -62,63 +62,63 @@ public final class ControlGroup implements AutoCloseable {
     private final PeerServer peerServer;
     private final Function<HostAndPort, Channel> channels;
     private final RaftTiming timing;
-    private final ShownState shown = new ShownState();
+    private final ShownState shownState = new ShownState();
 
     /// Commits hold the read lock and a move holds the write lock, so that no change goes to a group that this sentinel
     /// is leaving.
-    private final ReentrantReadWriteLock moving = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock moveLock = new ReentrantReadWriteLock();
 
     /// A removal keeps threads and calls for up to 30 s, also after its caller has left.
-    private final ReentrantLock removing = new ReentrantLock();
+    private final ReentrantLock removalLock = new ReentrantLock();
 
     /// One permit for each byte of heap that the replies to proposals take. Each has the whole map.
-    private final Semaphore mapCopies = new Semaphore(MAP_COPIES_BYTES_MAX, true);
+    private final Semaphore mapCopyBytePermits = new Semaphore(MAP_COPIES_BYTES_MAX, true);
 
     /// One permit for each change of the group that is still allowed.
-    private final Semaphore groupChanges;
+    private final Semaphore groupChangePermits;
 
-    private volatile HostAndPort self;
+    private volatile HostAndPort selfAddress;
 
     /// Null before the start, and for a moment during a move.
     private volatile @Nullable RaftInstance instance;
 
     /// The members while this one is [suspended][#suspend()]; null otherwise.
-    private volatile @Nullable List<Peer> suspendedIn;
+    private volatile @Nullable List<Peer> membersWhileSuspended;
 
     /// Whether [#state()] is still that from before the last suspension.
-    private volatile boolean isBehind;
+    private volatile boolean isStateStale;
 
     /// Whether this member has dropped its log, and no move has been completed since.
     private volatile boolean isBetweenGroups;
 
-    private final CountDownLatch closed = new CountDownLatch(1);
-    private final Thread recovery;
+    private final CountDownLatch closedLatch = new CountDownLatch(1);
+    private final Thread logRecoveryThread;
 
     /// @param peerServer the server on which the group offers its service
     /// @param channels returns the channel to another sentinel
     public ControlGroup(
             Path directory,
-            HostAndPort self,
+            HostAndPort selfAddress,
             PeerServer peerServer,
             Function<HostAndPort, Channel> channels,
             RaftTiming timing) {
-        this(directory, self, peerServer, channels, timing, GROUP_CHANGES_OF_PROCESS);
+        this(directory, selfAddress, peerServer, channels, timing, GROUP_CHANGES_OF_PROCESS);
     }
 
     ControlGroup(
             Path directory,
-            HostAndPort self,
+            HostAndPort selfAddress,
             PeerServer peerServer,
             Function<HostAndPort, Channel> channels,
             RaftTiming timing,
-            Semaphore groupChanges) {
-        this.groupChanges = groupChanges;
+            Semaphore groupChangePermits) {
+        this.groupChangePermits = groupChangePermits;
         this.directory = new RaftDirectory(directory);
-        this.self = self;
+        this.selfAddress = selfAddress;
         this.peerServer = peerServer;
         this.channels = channels;
         this.timing = timing;
-        this.recovery = Thread.ofVirtual()
+        this.logRecoveryThread = Thread.ofVirtual()
                 .name("log recovery")
                 .unstarted(() -> new LogRecovery(this, directory).repeatUntilClosed(this));
     }
@@ -132,33 +132,33 @@ public final class ControlGroup implements AutoCloseable {
         var first = existing.isEmpty() ? Peer.founders(founders) : existing;
         if (directory.hasData()) {
             RaftIds.PROCESS.admitAll(first);
-            open(directory.peerId(), first, /* isKnown= */ true);
+            startInstance(directory.peerId(), first, /* isKnown= */ true);
         } else {
             var id = existing.isEmpty()
-                    ? Peer.founder(self).id()
-                    : unique(Peer.founder(self).id());
+                    ? Peer.founder(selfAddress).id()
+                    : uniqueRaftId(Peer.founder(selfAddress).id());
             RaftMessages.checkMemberCount(first.size());
             RaftIds.PROCESS.admitAll(first);
             RaftIds.PROCESS.admit(id);
-            create(id, first);
+            createMember(id, first);
         }
-        existing.forEach(this::moved);
+        existing.forEach(this::updatePeerAddress);
     }
 
     /// Drops all data, and founds a group of one.
     public synchronized void startAlone(String sentinelId) throws IOException {
         dropData();
-        var id = unique(sentinelId);
-        create(id, List.of(new Peer(id, self)));
+        var id = uniqueRaftId(sentinelId);
+        createMember(id, List.of(new Peer(id, selfAddress)));
     }
 
     /// Drops all data, and waits to be added to another group.
-    public synchronized void startOutside(String sentinelId, List<Peer> existing) throws IOException {
+    public synchronized void startAsNonMember(String sentinelId, List<Peer> existing) throws IOException {
         dropData();
-        create(unique(sentinelId), existing);
+        createMember(uniqueRaftId(sentinelId), existing);
     }
 
-    private static String unique(String prefix) {
+    private static String uniqueRaftId(String prefix) {
         return prefix + "_" + UUID.randomUUID().toString().substring(0, 8);
     }
 
@@ -166,7 +166,7 @@ public final class ControlGroup implements AutoCloseable {
         requireOpen();
         var former = instance;
         if (former != null) {
-            shown.hold();
+            shownState.freeze();
             isBetweenGroups = true;
             instance = null;
             former.close();
@@ -174,22 +174,29 @@ public final class ControlGroup implements AutoCloseable {
         directory.delete();
     }
 
-    private synchronized void create(String id, List<Peer> firstPeers) throws IOException {
+    private synchronized void createMember(String id, List<Peer> firstPeers) throws IOException {
         requireOpen();
         directory.create(id);
-        open(id, firstPeers, /* isKnown= */ false);
+        startInstance(id, firstPeers, /* isKnown= */ false);
     }
 
-    private synchronized void open(String id, List<Peer> firstPeers, boolean isKnown) throws IOException {
+    private synchronized void startInstance(String id, List<Peer> firstPeers, boolean hasRunBefore) throws IOException {
         requireOpen();
-        var own = new Peer(id, self);
+        var own = new Peer(id, selfAddress);
         var transport = new RaftTransport(channels, timing.electionMsMax());
-        transport.moved(own);
+        transport.updateAddress(own);
         instance = new RaftInstance(
-                directory.path(), own, firstPeers, isKnown, peerServer, transport, timing, shown.ofNewLog());
-        suspendedIn = null;
-        if (recovery.getState() == Thread.State.NEW) {
-            recovery.start();
+                directory.path(),
+                own,
+                firstPeers,
+                hasRunBefore,
+                peerServer,
+                transport,
+                timing,
+                shownState.listenerForNewLog());
+        membersWhileSuspended = null;
+        if (logRecoveryThread.getState() == Thread.State.NEW) {
+            logRecoveryThread.start();
             Thread.ofVirtual().name("log compaction").start(() -> new LogCompaction(this).repeatUntilClosed(this));
             Thread.ofVirtual().name("log watchdog").start(() -> new SlowLogWatchdog(this).repeatUntilClosed(this));
         }
@@ -199,58 +206,58 @@ public final class ControlGroup implements AutoCloseable {
     @Nullable
     Throwable logFailure() {
         var running = instance;
-        return running == null || suspendedIn != null ? null : running.machine.logFailure();
+        return running == null || membersWhileSuspended != null ? null : running.stateMachine.logFailure();
     }
 
-    /// Whether this member is a candidate, but has not asked for a vote for `ms`. That is also true for a moment when
-    /// an election begins.
-    boolean isSilentCandidate(long ms) {
+    /// Whether this member is a candidate, but has not asked for a vote for `silenceMs`. That is also true for a
+    /// moment when an election begins.
+    boolean isSilentCandidate(long silenceMs) {
         var running = instance;
         return running != null
                 && running.isCandidate()
-                && System.nanoTime() - running.transport.askedForVoteAtNs() > TimeUnit.MILLISECONDS.toNanos(ms);
+                && System.nanoTime() - running.transport.askedForVoteAtNs() > TimeUnit.MILLISECONDS.toNanos(silenceMs);
     }
 
     /// Whether Ratis keeps much heap that only a restart of this member frees.
     boolean retainsMuchHeap() {
         var running = instance;
-        return running != null && running.machine.retainedBytes() > StateLimits.PROCESS.heapBytes() / 4;
+        return running != null && running.stateMachine.retainedBytes() > StateLimits.PROCESS.heapBytes() / 4;
     }
 
     /// Stops this member, which stays in the group. [#state()] stays as it is until the next [move][#move].
     synchronized void suspend() throws IOException {
         var running = instance;
-        if (running != null && !isRemoved() && suspendedIn == null) {
-            suspendedIn = configured();
-            isBehind = true;
-            shown.hold();
+        if (running != null && !isRemoved() && membersWhileSuspended == null) {
+            membersWhileSuspended = configuredPeers();
+            isStateStale = true;
+            shownState.freeze();
             running.close();
         }
     }
 
-    boolean isBehind() {
-        return isBehind;
+    boolean isStateStale() {
+        return isStateStale;
     }
 
     /// Starts this member again if it is suspended.
     synchronized void resume() throws IOException {
         var former = instance;
-        var members = suspendedIn;
+        var members = membersWhileSuspended;
         if (former != null && members != null) {
             directory.restoreEmptyVote(former.term());
             directory.restoreSnapshots();
-            open(former.id, former.firstPeers, /* isKnown= */ true);
-            members.forEach(this::moved);
+            startInstance(former.id, former.initialPeers, /* isKnown= */ true);
+            members.forEach(this::updatePeerAddress);
         }
     }
 
     /// Work that repeats must end then, because it keeps the whole sentinel in the heap.
     public boolean isClosed() {
-        return closed.getCount() == 0;
+        return closedLatch.getCount() == 0;
     }
 
     boolean awaitClosed(long timeoutMs) throws InterruptedException {
-        return closed.await(timeoutMs, TimeUnit.MILLISECONDS);
+        return closedLatch.await(timeoutMs, TimeUnit.MILLISECONDS);
     }
 
     private synchronized void requireOpen() throws IOException {
@@ -278,7 +285,7 @@ public final class ControlGroup implements AutoCloseable {
             move(move);
         } finally {
             if (former != null && instance == former) {
-                groupChanges.release();
+                groupChangePermits.release();
             }
         }
     }
@@ -291,19 +298,19 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Called before this process takes a new Raft id; returns false if it has taken too many.
     public boolean tryCountGroupChange() {
-        return groupChanges.tryAcquire();
+        return groupChangePermits.tryAcquire();
     }
 
     /// Runs a move. Until it is complete, [#state()] stays as it was, and commits of other threads wait.
     public void move(Move move) throws IOException, InterruptedException {
-        moving.writeLock().lockInterruptibly();
+        moveLock.writeLock().lockInterruptibly();
         try {
             move.run();
-            shown.release();
-            isBehind = false;
+            shownState.unfreeze();
+            isStateStale = false;
             isBetweenGroups = false;
         } finally {
-            moving.writeLock().unlock();
+            moveLock.writeLock().unlock();
         }
     }
 
@@ -315,7 +322,7 @@ public final class ControlGroup implements AutoCloseable {
         return instance != null;
     }
 
-    private RaftInstance instance() throws IOException {
+    private RaftInstance requireInstance() throws IOException {
         var running = instance;
         if (running == null) {
             throw new IOException("this sentinel has not found its group yet");
@@ -324,7 +331,7 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     RaftServer.Division division() throws IOException {
-        return instance().server.getDivision(RaftIds.GROUP);
+        return requireInstance().server.getDivision(RaftIds.GROUP_ID);
     }
 
     private boolean isStopped() {
@@ -334,7 +341,7 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Whether this sentinel is not a member of the group.
     public boolean isUnknownToLeader() {
-        return configured().stream()
+        return configuredPeers().stream()
                 .noneMatch(peer -> peer.id().equals(selfAsPeer().id()));
     }
 
@@ -349,15 +356,15 @@ public final class ControlGroup implements AutoCloseable {
     /// Whether this sentinel was removed from the group. A removed member finds this out after an election timeout.
     public boolean isRemoved() {
         // A suspension begins before the member stops, and ends after it has started again.
-        boolean wasSuspended = suspendedIn != null;
-        return (isStopped() || isUnknownToLeader()) && !wasSuspended && suspendedIn == null;
+        boolean wasSuspended = membersWhileSuspended != null;
+        return (isStopped() || isUnknownToLeader()) && !wasSuspended && membersWhileSuspended == null;
     }
 
     /// Asks a group to change its members. This sentinel need not be one of them yet.
     ///
     /// @throws IOException if the group did not agree, for instance because it has other members by now
     public void changeMembers(List<Peer> existing, List<Peer> next) throws IOException {
-        instance().client.changeMembers(existing, next);
+        requireInstance().client.changeMembers(existing, next);
     }
 
     /// Removes a peer that has lost its data from a group. Call this before another peer starts at the same
@@ -365,8 +372,8 @@ public final class ControlGroup implements AutoCloseable {
     /// mistake the new peer for the old one, including its votes.
     ///
     /// @throws IOException if the group did not agree, for instance because it has no majority
-    public static void retire(List<Peer> existing, Predicate<Peer> former, Function<HostAndPort, Channel> channels)
-            throws IOException {
+    public static void removeFormerPeer(
+            List<Peer> existing, Predicate<Peer> former, Function<HostAndPort, Channel> channels) throws IOException {
         var others = existing.stream().filter(former.negate()).toList();
         if (others.size() == existing.size()) {
             return;
@@ -381,33 +388,33 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if some of the kept members are not in the group, if the group did not agree, or if
     ///     another call is in progress
-    public void keepOnly(List<HostAndPort> kept) throws IOException {
-        if (!removing.tryLock()) {
+    public void keepOnlyMembers(List<HostAndPort> kept) throws IOException {
+        if (!removalLock.tryLock()) {
             throw new IOException("another removal of members is in progress");
         }
         try {
             removeAllBut(kept);
         } finally {
-            removing.unlock();
+            removalLock.unlock();
         }
     }
 
     private void removeAllBut(List<HostAndPort> kept) throws IOException {
         var existing = peers();
         var next =
-                existing.stream().filter(peer -> kept.contains(peer.member())).toList();
+                existing.stream().filter(peer -> kept.contains(peer.address())).toList();
         if (next.size() != kept.size() || !next.contains(selfAsPeer())) {
             throw new IOException("the group is "
-                    + existing.stream().map(Peer::member).toList() + ", not all of " + kept + " are members");
+                    + existing.stream().map(Peer::address).toList() + ", not all of " + kept + " are members");
         }
         if (next.size() == existing.size()) {
             return;
         }
-        var client = instance().client;
+        var client = requireInstance().client;
         var leader = leaderAsPeer();
         try {
             if (leader.isPresent()) {
-                client.transferLeadership(leader.get(), selfAsPeer(), LEADERSHIP_MS_MAX);
+                client.transferLeadership(leader.get(), selfAsPeer(), LEADER_TRANSFER_TIMEOUT_MS);
             }
         } catch (IOException electionFollows) {
             // Not fatal: the members elect a new leader after the present one was removed.
@@ -416,40 +423,41 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Adds a listener for entries that are applied from now on.
-    public void listen(StateListener listener) {
-        shown.listen(listener);
+    public void addListener(StateListener listener) {
+        shownState.addListener(listener);
     }
 
     /// The state, as far as this sentinel has applied the group's log.
     public ControlState state() {
-        return shown.state();
+        return shownState.state();
     }
 
-    public HostAndPort self() {
-        return self;
+    public HostAndPort selfAddress() {
+        return selfAddress;
     }
 
     /// This sentinel as a member; its id is empty before the start.
     public Peer selfAsPeer() {
         var running = instance;
-        return new Peer(running == null ? "" : running.id, self);
+        return new Peer(running == null ? "" : running.id, selfAddress);
     }
 
     /// Changes the address at which the others reach this sentinel.
-    public void announce(HostAndPort address) {
-        self = address;
-        moved(selfAsPeer());
+    public void setSelfAddress(HostAndPort address) {
+        selfAddress = address;
+        updatePeerAddress(selfAsPeer());
     }
 
-    public List<HostAndPort> members() {
-        return peers().stream().map(Peer::member).toList();
+    public List<HostAndPort> memberAddresses() {
+        return peers().stream().map(Peer::address).toList();
     }
 
     /// The members of the group; empty if this sentinel has never taken part in one, or has stopped.
     public List<Peer> agreedPeers() {
         try {
-            boolean hasEntries = suspendedIn != null || division().getRaftLog().getNextIndex() > 0;
-            return hasEntries ? configured() : List.of();
+            boolean hasEntries =
+                    membersWhileSuspended != null || division().getRaftLog().getNextIndex() > 0;
+            return hasEntries ? configuredPeers() : List.of();
         } catch (IOException | IllegalStateException closing) {
             return List.of();
         }
@@ -458,22 +466,22 @@ public final class ControlGroup implements AutoCloseable {
     /// The last known members, also after this sentinel was removed. Unlike [#agreedPeers()], they include those of a
     /// group that it has only begun to found or to enter.
     public List<Peer> peers() {
-        var configured = configured();
+        var configured = configuredPeers();
         var running = instance;
-        return configured.isEmpty() && running != null ? running.firstPeers : configured;
+        return configured.isEmpty() && running != null ? running.initialPeers : configured;
     }
 
     /// The members, ordered by address.
-    private List<Peer> configured() {
-        var former = suspendedIn;
+    private List<Peer> configuredPeers() {
+        var former = membersWhileSuspended;
         if (former != null) {
             return former;
         }
         try {
             return division().getRaftConf().getCurrentPeers().stream()
                     .map(Peer::of)
-                    .map(instance().transport::present)
-                    .sorted(Comparator.comparing(peer -> peer.member().toString()))
+                    .map(requireInstance().transport::withCurrentAddress)
+                    .sorted(Comparator.comparing(peer -> peer.address().toString()))
                     .toList();
         } catch (IOException closing) {
             return List.of();
@@ -481,27 +489,27 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Records the present address of a member, which may differ from the one that it had when it entered the group.
-    public void moved(Peer member) {
+    public void updatePeerAddress(Peer member) {
         var running = instance;
         if (running != null && member.isValid()) {
-            running.transport.forgetMovesIfMany(this::peers);
-            running.transport.moved(member);
+            running.transport.pruneMovedAddresses(this::peers);
+            running.transport.updateAddress(member);
         }
     }
 
     /// Whether this sentinel is the group's leader, and has applied everything that its predecessors have committed.
-    public boolean leads() {
+    public boolean isLeader() {
         try {
             var info = division().getInfo();
-            return info.isLeader() && info.isLeaderReady() && !isBehind;
+            return info.isLeader() && info.isLeaderReady() && !isStateStale;
         } catch (IOException closing) {
             return false;
         }
     }
 
     /// The group's leader, if this sentinel knows it.
-    public Optional<HostAndPort> leader() {
-        return leaderAsPeer().map(Peer::member);
+    public Optional<HostAndPort> leaderAddress() {
+        return leaderAsPeer().map(Peer::address);
     }
 
     public Optional<Peer> leaderAsPeer() {
@@ -510,7 +518,9 @@ public final class ControlGroup implements AutoCloseable {
         }
         try {
             var id = String.valueOf(division().getInfo().getLeaderId());
-            return configured().stream().filter(peer -> peer.id().equals(id)).findFirst();
+            return configuredPeers().stream()
+                    .filter(peer -> peer.id().equals(id))
+                    .findFirst();
         } catch (IOException closing) {
             return Optional.empty();
         }
@@ -528,18 +538,18 @@ public final class ControlGroup implements AutoCloseable {
     /// Like [#startElection(HostAndPort)], as if only the suitable members answered.
     public Optional<HostAndPort> startElection(HostAndPort leader, Predicate<HostAndPort> isSuitable)
             throws IOException {
-        var former = configured().stream()
-                .filter(peer -> peer.member().equals(leader))
+        var former = configuredPeers().stream()
+                .filter(peer -> peer.address().equals(leader))
                 .findFirst();
         if (former.isEmpty()) {
             return Optional.empty();
         }
         var replacement = replacementOf(former.get(), isSuitable);
-        var successor = replacement.successor();
+        var successor = replacement.findSuccessor();
         if (successor.isPresent()) {
             replacement.startElection(successor.get());
         }
-        return successor.map(candidate -> candidate.peer().member());
+        return successor.map(candidate -> candidate.peer().address());
     }
 
     /// Makes another member the leader instead of this one, and waits some seconds for that.
@@ -552,14 +562,15 @@ public final class ControlGroup implements AutoCloseable {
         while (true) {
             var leader = leaderAsPeer();
             if (leader.isPresent() && !leader.get().id().equals(own.id())) {
-                return leader.map(Peer::member);
+                return leader.map(Peer::address);
             }
-            var successor = replacementOf(own, _ -> true).successor();
-            if (successor.isEmpty() || System.nanoTime() - beganNs > TimeUnit.MILLISECONDS.toNanos(LEADERSHIP_MS_MAX)) {
+            var successor = replacementOf(own, _ -> true).findSuccessor();
+            if (successor.isEmpty()
+                    || System.nanoTime() - beganNs > TimeUnit.MILLISECONDS.toNanos(LEADER_TRANSFER_TIMEOUT_MS)) {
                 return Optional.empty();
             }
             try {
-                instance().client.transferLeadership(own, successor.get().peer(), SUCCESSOR_CHECK_MS);
+                requireInstance().client.transferLeadership(own, successor.get().peer(), SUCCESSOR_CHECK_MS);
             } catch (IOException notYet) {
                 RaftTransport.pause(SUCCESSOR_CHECK_MS / 5);
             }
@@ -567,7 +578,7 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     private LeaderReplacement replacementOf(Peer leader, Predicate<HostAndPort> isSuitable) throws IOException {
-        return new LeaderReplacement(instance().transport, selfAsPeer(), configured(), leader, isSuitable);
+        return new LeaderReplacement(requireInstance().transport, selfAsPeer(), configuredPeers(), leader, isSuitable);
     }
 
     public RaftTiming timing() {
@@ -591,7 +602,7 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if the group did not answer, or if this sentinel is still behind
     public void catchUp() throws IOException {
-        catchUpWith(GroupClient.noChange());
+        catchUpWith(GroupClient.noOpEntry());
     }
 
     /// Like [#catchUp()], but counts against the rate limit of clients instead of that of failovers and leases.
@@ -613,9 +624,9 @@ public final class ControlGroup implements AutoCloseable {
     /// one is asked only if it is named as the new leader.
     ///
     /// @throws IOException if the group did not answer, or has refused the change
-    public void commitIn(Peer leader, ControlEntry.Builder entry) throws IOException {
+    public void commitInOtherGroup(Peer leader, ControlEntry.Builder entry) throws IOException {
         try (var client = new GroupClient(new RaftTransport(channels, timing.electionMsMax()))) {
-            var outcome = parse(client.submit(List.of(leader), entry).getMessage());
+            var outcome = parseOutcome(client.submit(List.of(leader), entry).getMessage());
             if (!outcome.getAccepted()) {
                 throw new IOException(outcome.getReason());
             }
@@ -632,7 +643,7 @@ public final class ControlGroup implements AutoCloseable {
 
     @FunctionalInterface
     private interface AfterCommit {
-        void committed(long index) throws IOException;
+        void onCommit(long index) throws IOException;
     }
 
     private ControlOutcome commit(ControlEntry.Builder entry, AfterCommit after) throws IOException {
@@ -645,14 +656,14 @@ public final class ControlGroup implements AutoCloseable {
                     .build();
         }
         int permits = entry.hasProposal() ? reserveMapCopy() : 0;
-        moving.readLock().lock();
+        moveLock.readLock().lock();
         try {
-            var reply = instance().client.submit(peers(), entry);
-            after.committed(reply.getLogIndex());
-            return parse(reply.getMessage());
+            var reply = requireInstance().client.submit(peers(), entry);
+            after.onCommit(reply.getLogIndex());
+            return parseOutcome(reply.getMessage());
         } finally {
-            moving.readLock().unlock();
-            mapCopies.release(permits);
+            moveLock.readLock().unlock();
+            mapCopyBytePermits.release(permits);
         }
     }
 
@@ -664,16 +675,16 @@ public final class ControlGroup implements AutoCloseable {
                 MAP_COPIES_BYTES_MAX / 16,
                 MAP_COPIES_BYTES_MAX);
         try {
-            if (!mapCopies.tryAcquire(bytes, RaftMessages.REQUEST_MS_MAX, TimeUnit.MILLISECONDS)) {
+            if (!mapCopyBytePermits.tryAcquire(bytes, RaftMessages.REQUEST_MS_MAX, TimeUnit.MILLISECONDS)) {
                 throw new IOException("too many changes of the cluster are in progress");
             }
             return bytes;
         } catch (InterruptedException closing) {
-            throw RaftTransport.shuttingDown();
+            throw RaftTransport.shutdownException();
         }
     }
 
-    private static ControlOutcome parse(Message message) throws InvalidProtocolBufferException {
+    private static ControlOutcome parseOutcome(Message message) throws InvalidProtocolBufferException {
         var content = message.getContent().asReadOnlyByteBuffer();
         long heapBytes = StateLimits.parsedBytes(ControlOutcome.getDescriptor(), content.duplicate());
         if (heapBytes > StateLimits.PROCESS.parsedBytesMax()) {
@@ -686,7 +697,7 @@ public final class ControlGroup implements AutoCloseable {
         long beganNs = System.nanoTime();
         while (!isApplied(index)) {
             long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-            if (waitedMs > (leader().isPresent() ? APPLY_MS_MAX : APPLY_WITHOUT_LEADER_MS_MAX)) {
+            if (waitedMs > (leaderAddress().isPresent() ? APPLY_MS_MAX : APPLY_WITHOUT_LEADER_MS_MAX)) {
                 return;
             }
             RaftTransport.pause(1 + waitedMs / 10);
@@ -694,13 +705,13 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     private boolean isApplied(long index) throws IOException {
-        var last = instance().machine.getLastAppliedTermIndex();
+        var last = requireInstance().stateMachine.getLastAppliedTermIndex();
         return last != null && last.getIndex() >= index;
     }
 
     @Override
     public synchronized void close() throws IOException {
-        closed.countDown();
+        closedLatch.countDown();
         var running = instance;
         if (running != null) {
             running.close();

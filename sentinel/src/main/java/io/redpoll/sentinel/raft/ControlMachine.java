@@ -50,7 +50,7 @@ final class ControlMachine extends BaseStateMachine {
 
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
-    private final Runnable leave;
+    private final Runnable leaveGroup;
     private final AtomicLong retainedBytes = new AtomicLong();
     private final AtomicLong bytesSinceSnapshot = new AtomicLong();
     private volatile ControlState state = ControlState.empty();
@@ -61,28 +61,28 @@ final class ControlMachine extends BaseStateMachine {
 
     /// Whether the log contains a change that needs a newer version or a larger heap. Nothing from there on counts
     /// as applied. Used only by Ratis's thread.
-    private boolean isOutdated;
+    private boolean hasStoppedApplying;
 
     private volatile @Nullable Throwable logFailure;
 
     /// Null before the start.
-    private volatile @Nullable RaftStorageDirectory files;
+    private volatile @Nullable RaftStorageDirectory storageDirectory;
 
-    /// @param leave ends this sentinel's membership; must not block
-    ControlMachine(Runnable leave) {
-        this.leave = leave;
+    /// @param leaveGroup ends this sentinel's membership; must not block
+    ControlMachine(Runnable leaveGroup) {
+        this.leaveGroup = leaveGroup;
     }
 
     ControlState state() {
         return state;
     }
 
-    void listen(StateListener listener) {
+    void addListener(StateListener listener) {
         listeners.add(listener);
     }
 
     /// Called after the start, with the index of the next entry.
-    void started(long nextIndex) {
+    void setFirstNewIndex(long nextIndex) {
         firstNewIndex = nextIndex;
     }
 
@@ -91,23 +91,23 @@ final class ControlMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.STARTING);
         super.initialize(server, groupId, raftStorage);
         storage.init(raftStorage);
-        files = raftStorage.getStorageDir();
+        storageDirectory = raftStorage.getStorageDir();
         requireMembersLoaded(server.getDivision(groupId).getRaftConf());
-        load();
+        loadLatestSnapshot();
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
     /// If Ratis cannot read the members, for instance without a free file descriptor, it uses the founders instead.
     private void requireMembersLoaded(RaftConfiguration members) throws IOException {
-        var file = RaftDirectory.membersFile(files().getRoot().toPath());
+        var file = RaftDirectory.membersFile(storageDirectory().getRoot().toPath());
         if (members.getLogEntryIndex() == RaftLog.INVALID_LOG_INDEX
                 && file.toFile().length() > 0) {
             throw new IOException("cannot read " + file);
         }
     }
 
-    private RaftStorageDirectory files() {
-        return Objects.requireNonNull(files);
+    private RaftStorageDirectory storageDirectory() {
+        return Objects.requireNonNull(storageDirectory);
     }
 
     /// Called while another sentinel's snapshot is being installed, because the log does not contain all entries that
@@ -122,7 +122,7 @@ final class ControlMachine extends BaseStateMachine {
     @Override
     public void reinitialize() throws IOException {
         try {
-            load();
+            loadLatestSnapshot();
         } catch (IOException unreadable) {
             notifyLogFailed(unreadable, null);
             throw unreadable;
@@ -131,7 +131,7 @@ final class ControlMachine extends BaseStateMachine {
         getLifeCycle().transition(LifeCycle.State.RUNNING);
     }
 
-    private void load() throws IOException {
+    private void loadLatestSnapshot() throws IOException {
         var latest = storage.loadLatestSnapshot();
         if (latest == null) {
             requireNoSnapshot();
@@ -147,7 +147,7 @@ final class ControlMachine extends BaseStateMachine {
 
     /// To Ratis, snapshots that it cannot read look like none.
     private void requireNoSnapshot() throws IOException {
-        var directory = files().getStateMachineDir();
+        var directory = storageDirectory().getStateMachineDir();
         var names = directory.list();
         if (names == null || Stream.of(names).anyMatch(SimpleStateMachineStorage.SNAPSHOT_REGEX.asMatchPredicate())) {
             throw new IOException("cannot read the snapshots in " + directory);
@@ -159,15 +159,15 @@ final class ControlMachine extends BaseStateMachine {
         var log = transaction.getLogEntry();
         bytesSinceSnapshot.addAndGet(log.getSerializedSize());
         var outcome = apply(log.getStateMachineLogEntry().getLogData(), log.getIndex() >= firstNewIndex);
-        if (!isOutdated) {
+        if (!hasStoppedApplying) {
             updateLastAppliedTermIndex(log.getTerm(), log.getIndex());
         }
-        return CompletableFuture.completedFuture(reply(outcome));
+        return CompletableFuture.completedFuture(toReplyMessage(outcome));
     }
 
     /// Ratis keeps each reply for a minute, in case the request is repeated. So a reply has no copy of its map. If the
     /// heap runs short meanwhile, the reply gets the current map instead.
-    private Message reply(ControlOutcome outcome) {
+    private Message toReplyMessage(ControlOutcome outcome) {
         if (!outcome.hasMap()) {
             return Message.valueOf(ByteString.copyFrom(outcome.toByteArray()));
         }
@@ -183,7 +183,7 @@ final class ControlMachine extends BaseStateMachine {
     /// change.
     @Override
     public void notifyTermIndexUpdated(long term, long index) {
-        if (!isOutdated) {
+        if (!hasStoppedApplying) {
             super.notifyTermIndexUpdated(term, index);
         }
     }
@@ -197,10 +197,10 @@ final class ControlMachine extends BaseStateMachine {
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        addRetained(EntryRate.heapBytes(members.getSerializedSize()));
+        addRetainedBytes(EntryRate.heapBytes(members.getSerializedSize()));
     }
 
-    void addRetained(long bytes) {
+    void addRetainedBytes(long bytes) {
         retainedBytes.addAndGet(bytes);
     }
 
@@ -221,7 +221,7 @@ final class ControlMachine extends BaseStateMachine {
     @Override
     public void notifyServerShutdown(RoleInfoProto role, boolean isWholeServer) {
         if (!isWholeServer) {
-            leave.run();
+            leaveGroup.run();
         }
     }
 
@@ -231,36 +231,36 @@ final class ControlMachine extends BaseStateMachine {
         return logFailure;
     }
 
-    private static ControlOutcome refusal(String reason) {
+    private static ControlOutcome refusedOutcome(String reason) {
         return ControlOutcome.newBuilder().setReason(reason).build();
     }
 
     private ControlOutcome apply(ByteString bytes, boolean isNew) {
-        if (isOutdated) {
-            return refusal("this sentinel must be updated");
+        if (hasStoppedApplying) {
+            return refusedOutcome("this sentinel must be updated");
         }
         ControlEntry entry;
         try {
             entry = ControlEntry.parseFrom(bytes.asReadOnlyByteBuffer());
         } catch (InvalidProtocolBufferException notOurs) {
-            return refusal("not an entry: " + notOurs.getMessage());
+            return refusedOutcome("not an entry: " + notOurs.getMessage());
         }
-        var excess = StateLimits.PROCESS.overload(entry);
+        var excess = StateLimits.PROCESS.followerRefusal(entry);
         if (excess.isPresent()) {
-            return leaveUntil(HEAP_REMEDY, excess.get());
+            return leaveGroupUntil(HEAP_REMEDY, excess.get());
         }
         var before = state;
         ControlState.Applied applied;
         try {
             applied = before.apply(entry);
         } catch (UnknownChangeException newer) {
-            return leaveUntil("you upgrade it", String.valueOf(newer.getMessage()));
+            return leaveGroupUntil("you upgrade it", String.valueOf(newer.getMessage()));
         }
         if (StateLimits.addsData(entry)) {
-            var overload = StateLimits.PROCESS.overload(
+            var overload = StateLimits.PROCESS.followerRefusal(
                     before.snapshot(), applied.state().snapshot());
             if (overload.isPresent()) {
-                return leaveUntil(HEAP_REMEDY, overload.get());
+                return leaveGroupUntil(HEAP_REMEDY, overload.get());
             }
         }
         state = applied.state();
@@ -272,19 +272,19 @@ final class ControlMachine extends BaseStateMachine {
                 : applied.outcome();
     }
 
-    private ControlOutcome leaveUntil(String remedy, String reason) {
-        isOutdated = true;
+    private ControlOutcome leaveGroupUntil(String remedy, String reason) {
+        hasStoppedApplying = true;
         LOG.log(Level.SEVERE, "This sentinel leaves the Raft group until {0}: {1}", new Object[] {remedy, reason});
-        leave.run();
-        return refusal(reason);
+        leaveGroup.run();
+        return refusedOutcome(reason);
     }
 
     private void notifyListeners(ControlState before, ControlState after, ControlEntry entry, boolean isNew) {
         for (var listener : listeners) {
             if (isNew) {
-                listener.applied(before, after, entry);
+                listener.onApplied(before, after, entry);
             } else {
-                listener.replayed(before, after, entry);
+                listener.onReplayed(before, after, entry);
             }
         }
     }
@@ -292,16 +292,16 @@ final class ControlMachine extends BaseStateMachine {
     /// Writes a snapshot. The file has a temporary name until its bytes are on disk.
     @Override
     public long takeSnapshot() throws IOException {
-        var at = getLastAppliedTermIndex();
-        if (at == null || at.equals(TermIndex.INITIAL_VALUE)) {
-            return at == null ? -1 : at.getIndex();
+        var lastApplied = getLastAppliedTermIndex();
+        if (lastApplied == null || lastApplied.equals(TermIndex.INITIAL_VALUE)) {
+            return lastApplied == null ? -1 : lastApplied.getIndex();
         }
-        var file = storage.getSnapshotFile(at.getTerm(), at.getIndex());
+        var file = storage.getSnapshotFile(lastApplied.getTerm(), lastApplied.getIndex());
         DurableFile.write(file.toPath(), state.snapshot().toByteArray());
         var digest = MD5FileUtil.computeAndSaveMd5ForFile(file);
-        storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), digest), at));
+        storage.updateLatestSnapshot(new SingleFileSnapshotInfo(new FileInfo(file.toPath(), digest), lastApplied));
         bytesSinceSnapshot.set(0);
-        return at.getIndex();
+        return lastApplied.getIndex();
     }
 
     /// The size of the entries that were applied since the start, or since this member last took a snapshot.

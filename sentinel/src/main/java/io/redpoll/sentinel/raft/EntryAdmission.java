@@ -36,26 +36,26 @@ final class EntryAdmission {
             Math.min(LIMITS.messageBytesMax(), RaftMessages.ENTRY_SIZE_MAX.getSizeInt() - 1024);
 
     /// The reply that the leader keeps has the commit index of each member.
-    private static final int MEMBER_BYTES = 24;
+    private static final int REPLY_BYTES_PER_MEMBER = 24;
 
     /// After this time, the sender is told to ask again.
     private static final long LOCK_WAIT_MS_MAX = 5_000;
 
     /// How many changes, and how many entries of failovers, may wait to be applied. Each can take milliseconds
     /// in a large state, and stays in the log when its sender leaves.
-    private static final int UNDECIDED_MAX = 128;
+    private static final int PENDING_ENTRIES_MAX = 128;
 
     private final RaftServer server;
     private final Supplier<ControlState> state;
     private final UnaryOperator<Peer> withPresentAddress;
-    private final EntryLimits changes = new EntryLimits();
+    private final EntryLimits changeLimits = new EntryLimits();
 
     /// Separate, so that the commands of clients cannot delay failovers and leases.
-    private final EntryLimits failovers = new EntryLimits();
+    private final EntryLimits failoverLimits = new EntryLimits();
 
     /// Held from the check of an entry that adds or removes data until it is applied, so that the next check sees its
     /// effect. After a removal, the state may accept an entry that it would have refused without growing.
-    private final ReentrantLock growing = new ReentrantLock(true);
+    private final ReentrantLock stateSizeLock = new ReentrantLock(true);
 
     private enum Kind {
         ADDS_DATA,
@@ -65,9 +65,9 @@ final class EntryAdmission {
     }
 
     /// The limits that a class of entries shares.
-    private record EntryLimits(EntryRate rate, Semaphore undecided) {
+    private record EntryLimits(EntryRate rate, Semaphore pendingPermits) {
         EntryLimits() {
-            this(new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM), new Semaphore(UNDECIDED_MAX));
+            this(new EntryRate(LIMITS.heapBytes() / 4, MonotonicClock.SYSTEM), new Semaphore(PENDING_ENTRIES_MAX));
         }
     }
 
@@ -86,53 +86,54 @@ final class EntryAdmission {
     /// Commits the entry of a request if it is admitted.
     RaftClientReply submit(RaftClientRequest request, Commit commit) throws IOException {
         if (!request.is(RaftClientRequestProto.TypeCase.WRITE) || request.getMessage() == null) {
-            return refusal(request, "not an entry");
+            return refusalReply(request, "not an entry");
         }
         int bytes = request.getMessage().size();
         if (bytes > ENTRY_BYTES_MAX) {
-            return refusal(request, "the change is larger than " + ENTRY_BYTES_MAX + " bytes");
+            return refusalReply(request, "the change is larger than " + ENTRY_BYTES_MAX + " bytes");
         }
         var content = request.getMessage().getContent().asReadOnlyByteBuffer();
         long parsedBytes = StateLimits.parsedBytes(ControlEntry.getDescriptor(), content);
         if (parsedBytes > LIMITS.parsedBytesMax()) {
-            return refusal(request, "the change is malformed, or has too many parts");
+            return refusalReply(request, "the change is malformed, or has too many parts");
         }
         if (!StateLimits.heapAllowsParsing(parsedBytes)) {
-            return askAgain(request);
+            return retryLaterReply(request);
         }
         Kind kind;
         try {
             kind = kindOf(request);
         } catch (UnknownChangeException newer) {
-            return refusal(request, newer.getMessage() + ". Update all sentinels first");
+            return refusalReply(request, newer.getMessage() + ". Update all sentinels first");
         }
-        var division = server.getDivision(RaftIds.GROUP);
+        var division = server.getDivision(RaftIds.GROUP_ID);
         var role = division.getInfo();
         if (!role.isLeader()) {
             return commit.run(); // Ratis refuses it, and names the leader
         }
-        int chargedBytes = bytes + MEMBER_BYTES * division.getCommitInfos().size();
-        var limits = kind == Kind.FAILOVER ? failovers : changes;
-        if (!role.isLeaderReady() || !limits.undecided().tryAcquire()) {
-            return askAgain(request);
+        int chargedBytes =
+                bytes + REPLY_BYTES_PER_MEMBER * division.getCommitInfos().size();
+        var limits = kind == Kind.FAILOVER ? failoverLimits : changeLimits;
+        if (!role.isLeaderReady() || !limits.pendingPermits().tryAcquire()) {
+            return retryLaterReply(request);
         }
         try {
-            if (!limits.rate().tryAdd(chargedBytes)) {
-                return askAgain(request);
+            if (!limits.rate().tryCharge(chargedBytes)) {
+                return retryLaterReply(request);
             }
             return switch (kind) {
-                case ADDS_DATA -> commitInTurn(request, () -> commitWithinLimits(request, commit));
-                case REMOVES_DATA -> commitInTurn(request, commit);
+                case ADDS_DATA -> commitUnderSizeLock(request, () -> commitWithinLimits(request, commit));
+                case REMOVES_DATA -> commitUnderSizeLock(request, commit);
                 case OTHER_CHANGE, FAILOVER -> commit.run();
             };
         } finally {
-            limits.undecided().release();
+            limits.pendingPermits().release();
         }
     }
 
     /// Parses one entry at a time and does not keep it, because it may be much larger than its bytes.
     private synchronized Kind kindOf(RaftClientRequest request) throws IOException {
-        var entry = parse(request);
+        var entry = parseEntry(request);
         ControlState.requireKnown(entry);
         if (StateLimits.addsData(entry)) {
             return Kind.ADDS_DATA;
@@ -144,14 +145,14 @@ final class EntryAdmission {
         return isOfClient ? Kind.OTHER_CHANGE : Kind.FAILOVER;
     }
 
-    private static ControlEntry parse(RaftClientRequest request) throws IOException {
+    private static ControlEntry parseEntry(RaftClientRequest request) throws IOException {
         return ControlEntry.parseFrom(request.getMessage().getContent().asReadOnlyByteBuffer());
     }
 
-    private RaftClientReply commitInTurn(RaftClientRequest request, Commit commit) throws IOException {
+    private RaftClientReply commitUnderSizeLock(RaftClientRequest request, Commit commit) throws IOException {
         try {
-            if (!growing.tryLock(LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
-                return askAgain(request);
+            if (!stateSizeLock.tryLock(LOCK_WAIT_MS_MAX, TimeUnit.MILLISECONDS)) {
+                return retryLaterReply(request);
             }
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
@@ -160,57 +161,57 @@ final class EntryAdmission {
         try {
             return commit.run();
         } finally {
-            growing.unlock();
+            stateSizeLock.unlock();
         }
     }
 
     private RaftClientReply commitWithinLimits(RaftClientRequest request, Commit commit) throws IOException {
-        var entry = parse(request);
+        var entry = parseEntry(request);
         if (entry.getJoin().getInNode() && isRemoved(entry.getJoin())) {
-            return refusal(request, "this sentinel is not a member any more");
+            return refusalReply(request, "this sentinel is not a member any more");
         }
         if (entry.hasConfigure() && isForRemovedMaster(entry.getConfigure())) {
-            return refusal(request, "No such master with that name");
+            return refusalReply(request, "No such master with that name");
         }
         // Running tasks can keep data that the state has dropped, and the limits of the state do not count it.
         long parsedBytes = ParsedSize.of(entry);
         if (!MeasuredHeap.allowsGrowth(parsedBytes, parsedBytes)) {
-            return askAgain(request);
+            return retryLaterReply(request);
         }
-        var reason = LIMITS.refusal(state.get(), entry);
+        var reason = LIMITS.leaderRefusal(state.get(), entry);
         if (reason.isEmpty()) {
             return commit.run();
         }
         return entry.hasProposal()
-                ? refusal(request, reason.get())
-                : reply(request, ControlOutcome.newBuilder().setReason(reason.get()));
+                ? refusalReply(request, reason.get())
+                : outcomeReply(request, ControlOutcome.newBuilder().setReason(reason.get()));
     }
 
     /// No command could delete such settings. Only those of a file may come before their master.
     private boolean isForRemovedMaster(Configure configure) {
         return !configure.getFromFile()
                 && !configure.getIfAbsent()
-                && state.get().isUnknown(configure.getName());
+                && state.get().isUnknownName(configure.getName());
     }
 
     /// Whether no member has the sentinel's address. A node would never replace a removed sentinel that the
     /// map lists again. A member that has moved retries until the leader knows its new address.
     private boolean isRemoved(SentinelEntry joining) throws IOException {
         var address = new HostAndPort(joining.getHost(), joining.getPort());
-        return server.getDivision(RaftIds.GROUP).getRaftConf().getCurrentPeers().stream()
+        return server.getDivision(RaftIds.GROUP_ID).getRaftConf().getCurrentPeers().stream()
                 .map(Peer::of)
                 .map(withPresentAddress)
-                .noneMatch(peer -> peer.member().equals(address));
+                .noneMatch(peer -> peer.address().equals(address));
     }
 
     /// Looks like a refusal by the state machine, which every version understands.
-    private RaftClientReply refusal(RaftClientRequest request, String reason) {
-        return reply(
+    private RaftClientReply refusalReply(RaftClientRequest request, String reason) {
+        return outcomeReply(
                 request,
                 ControlOutcome.newBuilder().setReason(reason).setMap(state.get().map()));
     }
 
-    private static RaftClientReply reply(RaftClientRequest request, ControlOutcome.Builder outcome) {
+    private static RaftClientReply outcomeReply(RaftClientRequest request, ControlOutcome.Builder outcome) {
         return RaftClientReply.newBuilder()
                 .setRequest(request)
                 .setSuccess()
@@ -219,8 +220,8 @@ final class EntryAdmission {
     }
 
     /// The reply that makes a [GroupClient] repeat its request after a pause.
-    RaftClientReply askAgain(RaftClientRequest request) throws IOException {
-        var self = server.getDivision(RaftIds.GROUP).getMemberId();
+    RaftClientReply retryLaterReply(RaftClientRequest request) throws IOException {
+        var self = server.getDivision(RaftIds.GROUP_ID).getMemberId();
         return RaftClientReply.newBuilder()
                 .setRequest(request)
                 .setException(new LeaderNotReadyException(self))

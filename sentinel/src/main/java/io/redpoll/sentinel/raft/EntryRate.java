@@ -7,7 +7,7 @@ import java.time.Duration;
 /// of Ratis, which has no limit of its own. Safe for any thread.
 final class EntryRate {
     /// An entry of the retry cache, without the text of a refusal, which may quote the entry.
-    private static final int REPLY_BYTES = 768;
+    private static final int RETRY_CACHE_ENTRY_BYTES = 768;
 
     private final long bytesPerPeriod;
     private final Duration period;
@@ -29,11 +29,11 @@ final class EntryRate {
     }
 
     /// Returns false if the entry must wait.
-    synchronized boolean tryAdd(int entryBytes) {
+    synchronized boolean tryCharge(int entryBytes) {
         if (!hasRoom()) {
             return false;
         }
-        add(entryBytes);
+        charge(entryBytes);
         return true;
     }
 
@@ -46,11 +46,11 @@ final class EntryRate {
     }
 
     /// Counts an entry, even beyond the limit.
-    synchronized void add(int entryBytes) {
+    synchronized void charge(int entryBytes) {
         availableBytes -= (double) heapBytes(entryBytes);
     }
 
     static long heapBytes(int entryBytes) {
-        return REPLY_BYTES + 2L * entryBytes;
+        return RETRY_CACHE_ENTRY_BYTES + 2L * entryBytes;
     }
 }

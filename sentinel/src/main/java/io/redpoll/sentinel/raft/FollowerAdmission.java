@@ -52,7 +52,7 @@ final class FollowerAdmission {
     private static final int REPLACED_ENTRY_BYTES = 40;
 
     /// How often a request that waits for the log checks whether the member still runs.
-    private static final long CHECK_MS = 200;
+    private static final long ALIVE_CHECK_MS = 200;
 
     /// Replaces the id of each request with a snapshot. Ratis names a directory after it, and the JDK keeps each such
     /// name until the process ends.
@@ -60,38 +60,38 @@ final class FollowerAdmission {
 
     private final RaftServer server;
     private final Supplier<ControlState> state;
-    private final EntryRate memberLists;
+    private final EntryRate memberListRate;
     private final LogPositions positions;
     private final StateLimits limits;
 
     /// Higher than the two rates of a leader together.
-    private final EntryRate changes;
+    private final EntryRate changeRate;
 
     /// By the index of the entry.
-    private final NavigableMap<Long, Integer> unappliedBytes = new TreeMap<>();
+    private final NavigableMap<Long, Integer> unappliedBytesByIndex = new TreeMap<>();
 
     /// Whether the entries that the log had at the start are charged.
     private boolean hasChargedLog;
 
     /// The term of the last entry that was charged.
-    private long lastTerm;
+    private long lastChargedTerm;
 
-    /// @param memberLists limits the entries with a list of members, and those that replace others
+    /// @param memberListRate limits the entries with a list of members, and those that replace others
     FollowerAdmission(
             RaftServer server,
             Supplier<ControlState> state,
-            EntryRate memberLists,
+            EntryRate memberListRate,
             LogPositions positions,
             StateLimits limits) {
         this.server = server;
         this.state = state;
-        this.memberLists = memberLists;
+        this.memberListRate = memberListRate;
         this.positions = positions;
         this.limits = limits;
-        this.changes = new EntryRate(limits.heapBytes() * 5 / 8, MonotonicClock.SYSTEM);
+        this.changeRate = new EntryRate(limits.heapBytes() * 5 / 8, MonotonicClock.SYSTEM);
     }
 
-    synchronized AppendEntriesReplyProto append(ByteBuffer bytes) throws IOException {
+    synchronized AppendEntriesReplyProto appendEntries(ByteBuffer bytes) throws IOException {
         require(bytes.remaining() <= 2 * RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
         var request =
                 RaftMessages.parse(AppendEntriesRequestProto.getDefaultInstance(), bytes, limits.parsedBytesMax())
@@ -101,7 +101,7 @@ final class FollowerAdmission {
                         .build();
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
         if (request.hasPreviousLog()) {
-            RaftMessages.checkCounter(request.getPreviousLog().getIndex());
+            RaftMessages.checkTermOrIndex(request.getPreviousLog().getIndex());
             positions.admit(request.getPreviousLog());
         }
         if (request.getEntriesCount() == 0) {
@@ -109,9 +109,9 @@ final class FollowerAdmission {
         }
         checkEntries(request);
         if (!hasChargedLog) {
-            chargeLog();
+            chargeExistingLog();
         }
-        long replacedFrom = firstConflict(request.getEntriesList());
+        long replacedFrom = firstConflictIndex(request.getEntriesList());
         long replacedCount = Math.max(0, division().getRaftLog().getNextIndex() - replacedFrom);
         if (!hasRoomFor(request.getEntriesList(), replacedCount)) {
             if (request.hasPreviousLog()) {
@@ -123,10 +123,10 @@ final class FollowerAdmission {
         var reply = appendOrChargeMembers(request);
         if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             if (replacedCount > 0) {
-                memberLists.add(Math.toIntExact(REPLACED_ENTRY_BYTES * replacedCount));
-                unappliedBytes.tailMap(replacedFrom).clear();
+                memberListRate.charge(Math.toIntExact(REPLACED_ENTRY_BYTES * replacedCount));
+                unappliedBytesByIndex.tailMap(replacedFrom).clear();
             }
-            request.getEntriesList().forEach(this::charge);
+            request.getEntriesList().forEach(this::chargeEntry);
         }
         return reply;
     }
@@ -138,7 +138,7 @@ final class FollowerAdmission {
         } catch (IOException | RuntimeException failed) {
             request.getEntriesList().stream()
                     .filter(LogEntryProto::hasConfigurationEntry)
-                    .forEach(entry -> memberLists.add(entry.getSerializedSize()));
+                    .forEach(entry -> memberListRate.charge(entry.getSerializedSize()));
             throw failed;
         }
     }
@@ -150,7 +150,7 @@ final class FollowerAdmission {
         var reply = server.appendEntriesAsync(request);
         while (true) {
             try {
-                return reply.get(CHECK_MS, TimeUnit.MILLISECONDS);
+                return reply.get(ALIVE_CHECK_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException pending) {
                 if (!member.getInfo().isAlive()) {
                     var failure = new IOException("the Raft member has stopped", pending);
@@ -188,11 +188,14 @@ final class FollowerAdmission {
     private void checkChange(StateMachineLogEntryProto change) throws IOException {
         RaftMessages.checkClientId(change.getClientId());
         require(!change.hasStateMachineEntry() && change.getType() == StateMachineLogEntryProto.Type.WRITE, "entry");
-        var entry = ControlEntry.parseFrom(parsable(ControlEntry.getDescriptor(), change.getLogData()));
-        require(!StateLimits.addsData(entry) || StateLimits.invalidField(entry).isEmpty(), "entry");
+        var entry = ControlEntry.parseFrom(requireParsable(ControlEntry.getDescriptor(), change.getLogData()));
+        require(
+                !StateLimits.addsData(entry)
+                        || StateLimits.describeInvalidField(entry).isEmpty(),
+                "entry");
     }
 
-    private ByteBuffer parsable(Descriptor type, ByteString bytes) throws IOException {
+    private ByteBuffer requireParsable(Descriptor type, ByteString bytes) throws IOException {
         long parsedBytes = StateLimits.parsedBytes(type, bytes.asReadOnlyByteBuffer());
         require(parsedBytes <= limits.parsedBytesMax(), "content");
         if (!StateLimits.heapAllowsParsing(parsedBytes)) {
@@ -211,7 +214,8 @@ final class FollowerAdmission {
     /// Later entries do not count, so that a new leader can always replace entries that were never committed.
     private boolean hasRoomFor(List<LogEntryProto> entries, long replacedCount) throws IOException {
         forgetApplied();
-        var earlier = unappliedBytes.headMap(entries.getFirst().getIndex()).values();
+        var earlier =
+                unappliedBytesByIndex.headMap(entries.getFirst().getIndex()).values();
         long earlierBytes = earlier.stream().mapToLong(Integer::longValue).sum();
         long terms =
                 entries.stream().mapToLong(LogEntryProto::getTerm).distinct().count();
@@ -221,13 +225,13 @@ final class FollowerAdmission {
         return earlier.size() <= UNAPPLIED_ENTRIES_MAX
                 && earlierBytes + (terms - 1) * TERM_BYTES <= limits.heapBytes() / 2
                 && MeasuredHeap.allowsGrowth(earlierBytes + newBytes, newBytes)
-                && changes.hasRoom()
-                && (memberLists.hasRoom()
+                && changeRate.hasRoom()
+                && (memberListRate.hasRoom()
                         || (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry) && replacedCount == 0));
     }
 
     /// The index from which these entries replace those of the log; `Long.MAX_VALUE` if they only repeat or extend it.
-    private long firstConflict(List<LogEntryProto> entries) throws IOException {
+    private long firstConflictIndex(List<LogEntryProto> entries) throws IOException {
         var log = division().getRaftLog();
         for (var entry : entries) {
             var present = log.getTermIndex(entry.getIndex());
@@ -238,7 +242,7 @@ final class FollowerAdmission {
         return Long.MAX_VALUE;
     }
 
-    private void chargeLog() throws IOException {
+    private void chargeExistingLog() throws IOException {
         var log = division().getRaftLog();
         // A snapshot that is not loaded yet can put the log's end far beyond the last applied entry.
         long first = Math.max(division().getInfo().getLastAppliedIndex(), log.getSnapshotIndex()) + 1;
@@ -252,37 +256,37 @@ final class FollowerAdmission {
     }
 
     private void chargeUnapplied(LogEntryProto entry) {
-        int termBytes = entry.getTerm() == lastTerm ? 0 : TERM_BYTES;
-        lastTerm = entry.getTerm();
-        unappliedBytes.merge(
+        int termBytes = entry.getTerm() == lastChargedTerm ? 0 : TERM_BYTES;
+        lastChargedTerm = entry.getTerm();
+        unappliedBytesByIndex.merge(
                 entry.getIndex(), termBytes + UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize(), Math::max);
     }
 
-    private void charge(LogEntryProto entry) {
+    private void chargeEntry(LogEntryProto entry) {
         chargeUnapplied(entry);
         if (entry.hasStateMachineLogEntry()) {
-            changes.add(entry.getStateMachineLogEntry().getLogData().size());
+            changeRate.charge(entry.getStateMachineLogEntry().getLogData().size());
         } else if (entry.hasConfigurationEntry()) {
-            memberLists.add(entry.getSerializedSize());
+            memberListRate.charge(entry.getSerializedSize());
         }
     }
 
-    synchronized InstallSnapshotReplyProto install(ByteBuffer bytes) throws IOException {
+    synchronized InstallSnapshotReplyProto installSnapshot(ByteBuffer bytes) throws IOException {
         var request = RaftMessages.parse(InstallSnapshotRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkServerHeader(request.getServerRequest(), request.getLeaderTerm());
         var members = request.getLastRaftConfigurationLogEntryProto();
-        RaftMessages.checkCounter(members.getTerm());
-        RaftMessages.checkCounter(members.getIndex());
+        RaftMessages.checkTermOrIndex(members.getTerm());
+        RaftMessages.checkTermOrIndex(members.getIndex());
         checkMembers(members.getConfigurationEntry());
-        checkState(fileOf(request));
-        if (!memberLists.hasRoom() || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {
+        checkSnapshotState(checkedSnapshotFile(request));
+        if (!memberListRate.hasRoom() || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {
             throw new IOException("this sentinel cannot take another snapshot yet");
         }
-        memberLists.add(members.getSerializedSize());
+        memberListRate.charge(members.getSerializedSize());
         forgetApplied();
         var reply = installOrCleanUp(request);
         if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
-            chargeCovered(request.getSnapshotChunk().getTermIndex().getIndex());
+            chargeSkippedEntries(request.getSnapshotChunk().getTermIndex().getIndex());
         }
         return reply;
     }
@@ -306,25 +310,27 @@ final class FollowerAdmission {
     }
 
     /// Ratis frees an entry when it applies it. So it keeps the entries that a snapshot skips, until it stops.
-    private void chargeCovered(long snapshotIndex) throws IOException {
-        var covered = unappliedBytes.headMap(snapshotIndex, true);
+    private void chargeSkippedEntries(long snapshotIndex) throws IOException {
+        var covered = unappliedBytesByIndex.headMap(snapshotIndex, true);
         if (division().getStateMachine() instanceof ControlMachine machine) {
-            machine.addRetained(
+            machine.addRetainedBytes(
                     covered.values().stream().mapToLong(Integer::longValue).sum());
         }
         covered.clear();
     }
 
     private void forgetApplied() throws IOException {
-        unappliedBytes.headMap(division().getInfo().getLastAppliedIndex(), true).clear();
+        unappliedBytesByIndex
+                .headMap(division().getInfo().getLastAppliedIndex(), true)
+                .clear();
     }
 
     /// A snapshot is one file, and always fits one request. Ratis makes paths of the file's name and the request's
     /// id.
-    private static ByteString fileOf(InstallSnapshotRequestProto request) throws IOException {
+    private static ByteString checkedSnapshotFile(InstallSnapshotRequestProto request) throws IOException {
         var snapshot = request.getSnapshotChunk();
         var last = snapshot.getTermIndex();
-        RaftMessages.checkCounter(last.getIndex());
+        RaftMessages.checkTermOrIndex(last.getIndex());
         require(last.getTerm() > 0 && last.getTerm() <= request.getLeaderTerm(), "term");
         require(snapshot.getDone() && snapshot.getFileChunksCount() == 1, "snapshot");
         var file = snapshot.getFileChunks(0);
@@ -340,10 +346,10 @@ final class FollowerAdmission {
         return file.getData();
     }
 
-    private void checkState(ByteString file) throws IOException {
-        var next = ControlSnapshot.parseFrom(parsable(ControlSnapshot.getDescriptor(), file));
-        var refusal = StateLimits.invalidField(next)
-                .or(() -> limits.overload(state.get().snapshot(), next));
+    private void checkSnapshotState(ByteString file) throws IOException {
+        var next = ControlSnapshot.parseFrom(requireParsable(ControlSnapshot.getDescriptor(), file));
+        var refusal = StateLimits.describeInvalidField(next)
+                .or(() -> limits.followerRefusal(state.get().snapshot(), next));
         if (refusal.isPresent()) {
             throw new IOException(refusal.get());
         }
@@ -355,6 +361,6 @@ final class FollowerAdmission {
     }
 
     private RaftServer.Division division() throws IOException {
-        return server.getDivision(RaftIds.GROUP);
+        return server.getDivision(RaftIds.GROUP_ID);
     }
 }

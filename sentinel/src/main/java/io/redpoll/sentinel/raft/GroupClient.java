@@ -46,7 +46,7 @@ final class GroupClient implements AutoCloseable {
     private static final long UNREACHABLE_MS_MAX = 2_000;
 
     /// How long to wait for a member before asking who leads.
-    private static final long WAIT_MS = 250;
+    private static final long MEMBER_WAIT_MS = 250;
 
     /// How many addresses outside the given members one request may try, because a reply can name any leader.
     static final int UNKNOWN_LEADERS_MAX = 3;
@@ -59,7 +59,7 @@ final class GroupClient implements AutoCloseable {
 
     /// One permit for each open attempt of a request besides its first. Each has a thread and a call, for which
     /// the caller is not charged.
-    private static final Semaphore FURTHER_ATTEMPTS = new Semaphore((int) (StateLimits.PROCESS.heapBytes() >> 15));
+    private static final Semaphore EXTRA_ATTEMPT_PERMITS = new Semaphore((int) (StateLimits.PROCESS.heapBytes() >> 15));
 
     private final ClientId id = ClientId.randomId();
     private final RaftTransport transport;
@@ -70,7 +70,7 @@ final class GroupClient implements AutoCloseable {
     }
 
     /// An entry that changes nothing.
-    static ControlEntry.Builder noChange() {
+    static ControlEntry.Builder noOpEntry() {
         return ControlEntry.newBuilder().setPart("");
     }
 
@@ -86,7 +86,7 @@ final class GroupClient implements AutoCloseable {
                 to -> RaftClientRequest.newBuilder()
                         .setClientId(id)
                         .setServerId(to)
-                        .setGroupId(RaftIds.GROUP)
+                        .setGroupId(RaftIds.GROUP_ID)
                         .setCallId(call)
                         .setMessage(message)
                         .setType(RaftClientRequest.writeRequestType())
@@ -103,16 +103,16 @@ final class GroupClient implements AutoCloseable {
                 .setServersInCurrentConf(existing.stream().map(Peer::toRaft).toList())
                 .setServersInNewConf(next.stream().map(Peer::toRaft).toList())
                 .build();
-        var change = start(
-                () -> send(existing, 0, to -> new SetConfigurationRequest(id, to, RaftIds.GROUP, call, arguments)));
+        var change = startCall(
+                () -> send(existing, 0, to -> new SetConfigurationRequest(id, to, RaftIds.GROUP_ID, call, arguments)));
         // If the leader has missed a reply from a new member, it learns that the member is up to date only after
         // sending another entry.
         Future<RaftClientReply> emptyEntry = null;
         long periodMs = EMPTY_ENTRY_PERIOD_MS_MIN;
-        while (await(change, periodMs) == null) {
+        while (awaitReply(change, periodMs) == null) {
             periodMs = Math.min(periodMs + periodMs / 2, EMPTY_ENTRY_PERIOD_MS_MAX);
             if (emptyEntry == null || emptyEntry.isDone()) {
-                emptyEntry = start(() -> submit(existing, noChange()));
+                emptyEntry = startCall(() -> submit(existing, noOpEntry()));
             }
         }
     }
@@ -123,9 +123,9 @@ final class GroupClient implements AutoCloseable {
     void transferLeadership(Peer leader, Peer successor, long timeoutMs) throws IOException {
         transport.addRaftPeers(List.of(leader.toRaft()));
         var request = new TransferLeadershipRequest(
-                id, leader.raftId(), RaftIds.GROUP, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
-        if (!transport.send(request, timeoutMs + WAIT_MS, 0).isSuccess()) {
-            throw new IOException(successor.member() + " has not become the leader");
+                id, leader.raftId(), RaftIds.GROUP_ID, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
+        if (!transport.send(request, timeoutMs + MEMBER_WAIT_MS, 0).isSuccess()) {
+            throw new IOException(successor.address() + " has not become the leader");
         }
     }
 
@@ -143,9 +143,9 @@ final class GroupClient implements AutoCloseable {
     private final class Attempts implements AutoCloseable {
         private final List<Peer> members;
         private final int mapBytesMax;
-        private final Function<RaftPeerId, RaftClientRequest> request;
+        private final Function<RaftPeerId, RaftClientRequest> requestFactory;
         private final long beganNs = System.nanoTime();
-        private final Map<RaftPeerId, Future<RaftClientReply>> open = new HashMap<>();
+        private final Map<RaftPeerId, Future<RaftClientReply>> pendingCalls = new HashMap<>();
         private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
         /// Why the last attempt at a member has failed.
@@ -154,21 +154,21 @@ final class GroupClient implements AutoCloseable {
         private final Set<Peer> unknownLeaders = new HashSet<>();
 
         /// The leader according to the last reply; null if it has named none.
-        private @Nullable RaftPeerId suggested;
+        private @Nullable RaftPeerId suggestedLeader;
 
-        private int turn;
-        private int permits;
+        private int nextMemberIndex;
+        private int heldPermits;
 
-        Attempts(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> request) {
+        Attempts(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> requestFactory) {
             this.members = members;
             this.mapBytesMax = mapBytesMax;
-            this.request = request;
+            this.requestFactory = requestFactory;
         }
 
         RaftClientReply run() throws IOException {
             while (true) {
                 failIfTimedOut();
-                var reply = ask(recipient());
+                var reply = trySendTo(nextRecipient());
                 if (reply != null) {
                     return reply;
                 }
@@ -199,60 +199,60 @@ final class GroupClient implements AutoCloseable {
         }
 
         /// The leader as far as it is known, or else the members in turn.
-        private RaftPeerId recipient() {
-            var named = suggested;
-            suggested = null;
+        private RaftPeerId nextRecipient() {
+            var named = suggestedLeader;
+            suggestedLeader = null;
             return named != null
                     ? named
                     : transport
                             .leader()
                             .filter(leader -> !failures.containsKey(leader))
-                            .orElseGet(
-                                    () -> members.get(turn++ % members.size()).raftId());
+                            .orElseGet(() -> members.get(nextMemberIndex++ % members.size())
+                                    .raftId());
         }
 
         /// Returns null if there is no decision yet.
-        private @Nullable RaftClientReply ask(RaftPeerId member) throws IOException {
-            if (open.size() > permits && !open.containsKey(member)) {
-                if (!FURTHER_ATTEMPTS.tryAcquire()) {
+        private @Nullable RaftClientReply trySendTo(RaftPeerId member) throws IOException {
+            if (pendingCalls.size() > heldPermits && !pendingCalls.containsKey(member)) {
+                if (!EXTRA_ATTEMPT_PERMITS.tryAcquire()) {
                     throw new IOException("too many requests wait for sentinels that do not answer");
                 }
-                permits++;
+                heldPermits++;
             }
-            var call = open.computeIfAbsent(
+            var call = pendingCalls.computeIfAbsent(
                     member,
-                    _ -> start(context.wrap(() -> transport.send(
-                            request.apply(member), RaftMessages.REQUEST_MS_MAX - elapsedMs(), mapBytesMax))));
+                    _ -> startCall(context.wrap(() -> transport.send(
+                            requestFactory.apply(member), RaftMessages.REQUEST_MS_MAX - elapsedMs(), mapBytesMax))));
             RaftClientReply reply;
             try {
-                reply = await(call, WAIT_MS);
+                reply = awaitReply(call, MEMBER_WAIT_MS);
             } catch (SetConfigurationException | InterruptedIOException end) {
                 throw end;
             } catch (IOException failed) {
-                open.remove(member);
+                pendingCalls.remove(member);
                 failures.put(member, ErrorText.of(failed));
-                pause();
+                backOff();
                 return null;
             }
             failures.remove(member);
             if (reply == null) {
                 return null;
             }
-            open.remove(member);
+            pendingCalls.remove(member);
             if (reply.isSuccess()) {
                 return reply;
             }
-            noteRefusal(member, reply);
-            pause();
+            handleRefusal(member, reply);
+            backOff();
             return null;
         }
 
-        private void noteRefusal(RaftPeerId member, RaftClientReply reply) throws IOException {
+        private void handleRefusal(RaftPeerId member, RaftClientReply reply) throws IOException {
             switch (reply.getException()) {
                 case NotLeaderException follower -> {
                     var leader = follower.getSuggestedLeader();
                     if (leader != null) {
-                        suggested = leader.getId();
+                        suggestedLeader = leader.getId();
                         // The addresses in the log may be older than those that the caller knows.
                         if (members.stream().map(Peer::raftId).noneMatch(leader.getId()::equals)) {
                             unknownLeaders.add(Peer.of(leader));
@@ -263,13 +263,13 @@ final class GroupClient implements AutoCloseable {
                         }
                     }
                 }
-                case LeaderNotReadyException _, LeaderSteppingDownException _ -> suggested = member;
+                case LeaderNotReadyException _, LeaderSteppingDownException _ -> suggestedLeader = member;
                 case null, default -> throw new IOException("the sentinels' leader has refused the change");
             }
         }
 
         /// The longer the request has taken, the longer the pause.
-        private void pause() throws InterruptedIOException {
+        private void backOff() throws InterruptedIOException {
             RaftTransport.pause(Math.clamp(elapsedMs() / 4, 2, PAUSE_MS_MAX));
         }
 
@@ -278,24 +278,25 @@ final class GroupClient implements AutoCloseable {
         @Override
         public void close() throws IOException {
             context.close();
-            FURTHER_ATTEMPTS.release(permits);
+            EXTRA_ATTEMPT_PERMITS.release(heldPermits);
             while (Context.current().isCancelled()
                     && !isClosed
-                    && !open.values().stream().allMatch(Future::isDone)) {
-                pause();
+                    && !pendingCalls.values().stream().allMatch(Future::isDone)) {
+                backOff();
             }
         }
     }
 
     /// Runs a call on a thread of its own. It is never interrupted, because that would close the log of Ratis.
-    private static Future<RaftClientReply> start(Callable<RaftClientReply> call) {
+    private static Future<RaftClientReply> startCall(Callable<RaftClientReply> call) {
         var task = new FutureTask<>(call);
         Thread.ofVirtual().name("raft request").start(task);
         return task;
     }
 
     /// Returns null after the timeout.
-    private static @Nullable RaftClientReply await(Future<RaftClientReply> call, long timeoutMs) throws IOException {
+    private static @Nullable RaftClientReply awaitReply(Future<RaftClientReply> call, long timeoutMs)
+            throws IOException {
         try {
             return call.get(timeoutMs, TimeUnit.MILLISECONDS);
         } catch (TimeoutException slow) {

@@ -24,24 +24,25 @@ import org.apache.ratis.server.protocol.TermIndex;
 record LeaderReplacement(
         RaftTransport transport, Peer self, List<Peer> members, Peer leader, Predicate<HostAndPort> isSuitable) {
     /// A member with the last entry of its log.
-    record Candidate(Peer peer, TermIndexProto last) {}
+    record Candidate(Peer peer, TermIndexProto lastEntry) {}
 
     /// The member with the newest log among the first majority that answers, without the leader. Any other one might
     /// not get their votes.
     ///
     /// @return empty if the group has no majority without its leader
-    Optional<Candidate> successor() throws InterruptedIOException {
+    Optional<Candidate> findSuccessor() throws InterruptedIOException {
         var others = members.stream()
-                .filter(member -> !member.equals(leader) && isSuitable.test(member.member()))
+                .filter(member -> !member.equals(leader) && isSuitable.test(member.address()))
                 .toList();
         var answers = new LinkedBlockingQueue<Optional<Candidate>>();
-        others.forEach(member -> Thread.ofVirtual().name("last entry").start(() -> answers.add(ask(member))));
+        others.forEach(
+                member -> Thread.ofVirtual().name("last entry").start(() -> answers.add(askForLastEntry(member))));
         var candidates = new ArrayList<Candidate>();
         try {
             for (int i = 0; i < others.size(); i++) {
                 answers.take().ifPresent(candidates::add);
                 if (2 * candidates.size() > members.size()) {
-                    return candidates.stream().max(Comparator.comparing(each -> TermIndex.valueOf(each.last)));
+                    return candidates.stream().max(Comparator.comparing(each -> TermIndex.valueOf(each.lastEntry)));
                 }
             }
             return Optional.empty();
@@ -52,7 +53,7 @@ record LeaderReplacement(
     }
 
     /// Asks for a pre-vote in the name of an empty log. The member refuses it, and names its last entry.
-    private Optional<Candidate> ask(Peer member) {
+    private Optional<Candidate> askForLastEntry(Peer member) {
         try {
             var reply = transport.requestVote(RequestVoteRequestProto.newBuilder()
                     .setServerRequest(header(self, member))
@@ -68,13 +69,13 @@ record LeaderReplacement(
     void startElection(Candidate successor) throws IOException {
         var ignored = transport.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
                 .setServerRequest(header(leader, successor.peer))
-                .setLeaderLastEntry(successor.last)
+                .setLeaderLastEntry(successor.lastEntry)
                 .build());
     }
 
     private static RaftRpcRequestProto.Builder header(Peer from, Peer to) {
         return RaftRpcRequestProto.newBuilder()
-                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP.toByteString()))
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP_ID.toByteString()))
                 .setRequestorId(from.raftId().toByteString())
                 .setReplyId(to.raftId().toByteString());
     }

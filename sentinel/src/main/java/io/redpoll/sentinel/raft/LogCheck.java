@@ -24,26 +24,26 @@ import org.apache.ratis.util.MD5FileUtil;
 /// The entries, the snapshots and the peer id have checksums. The vote and the list of members have none, so they are
 /// only checked for plausibility.
 final class LogCheck {
-    private final Path group;
+    private final Path groupDirectory;
 
     /// The file that is being read.
-    private Path file;
+    private Path currentFile;
 
     /// The last entry of the snapshot and of the segments so far.
-    private TermIndex last = TermIndex.valueOf(0, -1);
+    private TermIndex lastEntry = TermIndex.valueOf(0, -1);
 
     private boolean hasMembersInLog;
 
-    private LogCheck(Path group) {
-        this.group = group;
-        this.file = group;
+    private LogCheck(Path groupDirectory) {
+        this.groupDirectory = groupDirectory;
+        this.currentFile = groupDirectory;
     }
 
     /// The first file that is damaged or missing; empty if there is none.
     ///
     /// @param directory the Raft directory, which must have data
     /// @throws FileSystemException if a file cannot be opened, which says nothing about its content
-    static Optional<Path> damagedFile(Path directory, Path peerFile) throws FileSystemException {
+    static Optional<Path> findDamagedFile(Path directory, Path peerFile) throws FileSystemException {
         var check = new LogCheck(new RaftDirectory(directory).groupDirectory());
         try {
             check.verifyChecksum(peerFile);
@@ -55,74 +55,74 @@ final class LogCheck {
         } catch (FileSystemException unreadable) {
             throw unreadable;
         } catch (IOException | RuntimeException damaged) {
-            return Optional.of(check.file);
+            return Optional.of(check.currentFile);
         }
     }
 
     /// A crash may have come between a file and its checksum, so a missing checksum is no damage.
     private void verifyChecksum(Path checked) throws IOException {
-        file = checked;
-        require(Files.exists(file));
-        var stored = MD5FileUtil.readStoredMd5ForFile(file.toFile());
-        require(stored == null || stored.equals(MD5FileUtil.computeMd5ForFile(file.toFile())));
+        currentFile = checked;
+        require(Files.exists(currentFile));
+        var stored = MD5FileUtil.readStoredMd5ForFile(currentFile.toFile());
+        require(stored == null || stored.equals(MD5FileUtil.computeMd5ForFile(currentFile.toFile())));
     }
 
     /// Ratis may load either of the snapshots that it keeps.
     private void readSnapshots() throws IOException {
-        for (var snapshot : list("sm")) {
+        for (var snapshot : listSubdirectory("sm")) {
             if (SimpleStateMachineStorage.SNAPSHOT_REGEX
                     .matcher(String.valueOf(snapshot.getFileName()))
                     .matches()) {
                 verifyChecksum(snapshot);
-                reached(SimpleStateMachineStorage.getTermIndexFromSnapshotFile(snapshot.toFile()));
+                advanceLastEntry(SimpleStateMachineStorage.getTermIndexFromSnapshotFile(snapshot.toFile()));
             }
         }
     }
 
     private void readSegments() throws IOException {
-        var segments = list("current").stream()
+        var segments = listSubdirectory("current").stream()
                 .flatMap(path -> Optional.ofNullable(LogSegmentPath.matchLogSegment(path)).stream())
                 .sorted(Comparator.comparing(LogSegmentPath::getStartEnd))
                 .toList();
         for (var segment : segments) {
-            file = segment.getPath();
+            currentFile = segment.getPath();
             LogSegment.readSegmentFile(
-                    file.toFile(),
+                    currentFile.toFile(),
                     segment.getStartEnd(),
                     RaftMessages.ENTRY_SIZE_MAX,
                     CorruptionPolicy.EXCEPTION,
                     null,
                     entry -> {
-                        require(entry.getIndex() <= last.getIndex() + 1);
-                        reached(TermIndex.valueOf(entry));
+                        require(entry.getIndex() <= lastEntry.getIndex() + 1);
+                        advanceLastEntry(TermIndex.valueOf(entry));
                         hasMembersInLog |= entry.hasConfigurationEntry();
                     });
         }
     }
 
-    private void reached(TermIndex entry) {
-        last = entry.getIndex() > last.getIndex() ? entry : last;
+    private void advanceLastEntry(TermIndex entry) {
+        lastEntry = entry.getIndex() > lastEntry.getIndex() ? entry : lastEntry;
     }
 
     /// The file is missing if the first start was interrupted.
     private void readVote() throws IOException {
-        file = RaftDirectory.voteFile(group);
-        if (!Files.exists(file)) {
-            require(list("current").isEmpty());
+        currentFile = RaftDirectory.voteFile(groupDirectory);
+        if (!Files.exists(currentFile)) {
+            require(listSubdirectory("current").isEmpty());
             return;
         }
         var vote = new Properties();
-        try (var text = Files.newBufferedReader(file, StandardCharsets.UTF_8)) {
+        try (var text = Files.newBufferedReader(currentFile, StandardCharsets.UTF_8)) {
             vote.load(text);
         }
-        require(vote.containsKey("votedFor") && Long.parseLong(vote.getProperty("term", "")) >= last.getTerm());
+        require(vote.containsKey("votedFor") && Long.parseLong(vote.getProperty("term", "")) >= lastEntry.getTerm());
     }
 
     /// Ratis leaves the file empty on a full disk. It then takes the members from the log.
     private void readMembers() throws IOException {
-        file = RaftDirectory.membersFile(group);
-        if (Files.exists(file) && (Files.size(file) > 0 || !hasMembersInLog)) {
-            var members = LogEntryProto.parseFrom(Files.readAllBytes(file))
+        currentFile = RaftDirectory.membersFile(groupDirectory);
+        if (Files.exists(currentFile) && (Files.size(currentFile) > 0 || !hasMembersInLog)) {
+            var members = LogEntryProto.parseFrom(Files.readAllBytes(currentFile))
                     .getConfigurationEntry()
                     .getPeersList();
             require(!members.isEmpty());
@@ -131,11 +131,11 @@ final class LogCheck {
         }
     }
 
-    private List<Path> list(String name) throws IOException {
-        if (!Files.isDirectory(group.resolve(name))) {
+    private List<Path> listSubdirectory(String name) throws IOException {
+        if (!Files.isDirectory(groupDirectory.resolve(name))) {
             return List.of();
         }
-        try (var files = Files.list(group.resolve(name))) {
+        try (var files = Files.list(groupDirectory.resolve(name))) {
             return files.toList();
         }
     }

@@ -9,10 +9,10 @@ import org.apache.ratis.rpc.CallId;
 /// Takes a snapshot when the entries since the last one are large. Ratis only counts them, and keeps all of them in
 /// the heap.
 final class LogCompaction implements PeriodicCheck {
-    static final long BYTES_MAX = StateLimits.PROCESS.heapBytes() / 8;
+    static final long SNAPSHOT_THRESHOLD_BYTES = StateLimits.PROCESS.heapBytes() / 8;
 
     private static final long CHECK_MS = 500;
-    private static final ClientId CLIENT = ClientId.randomId();
+    private static final ClientId CLIENT_ID = ClientId.randomId();
 
     private final ControlGroup group;
 
@@ -28,9 +28,15 @@ final class LogCompaction implements PeriodicCheck {
     @Override
     public void check() throws IOException {
         var division = group.division();
-        if (division.getStateMachine() instanceof ControlMachine machine && machine.bytesSinceSnapshot() > BYTES_MAX) {
+        if (division.getStateMachine() instanceof ControlMachine machine
+                && machine.bytesSinceSnapshot() > SNAPSHOT_THRESHOLD_BYTES) {
             var request = SnapshotManagementRequest.newCreate(
-                    CLIENT, division.getId(), RaftIds.GROUP, CallId.getAndIncrement(), RaftMessages.REQUEST_MS_MAX, 1);
+                    CLIENT_ID,
+                    division.getId(),
+                    RaftIds.GROUP_ID,
+                    CallId.getAndIncrement(),
+                    RaftMessages.REQUEST_MS_MAX,
+                    1);
             division.getRaftServer().snapshotManagement(request);
         }
     }

@@ -15,35 +15,35 @@ final class LogPositions {
     private static final int RECENT_MAX = 64;
 
     private final RaftServer server;
-    private final EntryRate unknown;
-    private final Deque<TermIndexProto> recent = new ArrayDeque<>();
+    private final EntryRate unknownPositionRate;
+    private final Deque<TermIndexProto> recentUnknownPositions = new ArrayDeque<>();
 
     /// @param heapBytes the positions of one day take about an eighth of this
     LogPositions(RaftServer server, long heapBytes) {
         this.server = server;
-        this.unknown = new EntryRate(heapBytes, Duration.ofDays(1), MonotonicClock.SYSTEM);
+        this.unknownPositionRate = new EntryRate(heapBytes, Duration.ofDays(1), MonotonicClock.SYSTEM);
     }
 
     /// Must be called before Ratis gets a position from another process.
     ///
     /// @throws IOException if the position is new and there have been too many
     void admit(TermIndexProto position) throws IOException {
-        var own = server.getDivision(RaftIds.GROUP).getRaftLog().getTermIndex(position.getIndex());
+        var own = server.getDivision(RaftIds.GROUP_ID).getRaftLog().getTermIndex(position.getIndex());
         if (own == null || own.getTerm() != position.getTerm()) {
             admitUnknown(position);
         }
     }
 
     private synchronized void admitUnknown(TermIndexProto position) throws IOException {
-        if (recent.contains(position)) {
+        if (recentUnknownPositions.contains(position)) {
             return;
         }
-        if (!unknown.tryAdd(0)) {
+        if (!unknownPositionRate.tryCharge(0)) {
             throw new IOException("other sentinels have named too many entries that are not in this one's log");
         }
-        if (recent.size() == RECENT_MAX) {
-            recent.removeFirst();
+        if (recentUnknownPositions.size() == RECENT_MAX) {
+            recentUnknownPositions.removeFirst();
         }
-        recent.addLast(position);
+        recentUnknownPositions.addLast(position);
     }
 }

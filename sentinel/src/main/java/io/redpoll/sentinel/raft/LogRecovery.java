@@ -16,19 +16,19 @@ final class LogRecovery implements PeriodicCheck {
     private static final long CHECK_MS = 2_000;
 
     /// Enough for a new segment of the log, a vote and a snapshot.
-    private static final long ROOM_BYTES = 256 << 10;
+    private static final long FREE_DISK_BYTES_MIN = 256 << 10;
 
     /// A candidate that works asks for votes once in each election timeout.
     private static final long SILENT_ELECTIONS_MAX = 3;
 
     private final ControlGroup group;
     private final Path directory;
-    private boolean wasFull;
-    private boolean wasSilent;
-    private boolean hasFailed;
+    private boolean wasDiskFull;
+    private boolean wasSilentCandidate;
+    private boolean hasResumeFailed;
 
     /// Only a restart of the process sets such a log aside.
-    private boolean isDamaged;
+    private boolean isLogDamaged;
 
     LogRecovery(ControlGroup group, Path directory) {
         this.group = group;
@@ -43,7 +43,7 @@ final class LogRecovery implements PeriodicCheck {
     @Override
     public void check() throws IOException, InterruptedException {
         var disk = directory.toFile();
-        boolean isFull = disk.getTotalSpace() > 0 && disk.getUsableSpace() < ROOM_BYTES;
+        boolean isFull = disk.getTotalSpace() > 0 && disk.getUsableSpace() < FREE_DISK_BYTES_MIN;
         var failure = group.logFailure();
         if (failure != null) {
             LOG.log(
@@ -54,17 +54,17 @@ final class LogRecovery implements PeriodicCheck {
         boolean isSilent =
                 group.isSilentCandidate(SILENT_ELECTIONS_MAX * group.timing().electionMsMax());
         boolean mayBeStuck = !isFull
-                && (wasFull || (wasSilent && isSilent))
-                && group.leader().isEmpty();
+                && (wasDiskFull || (wasSilentCandidate && isSilent))
+                && group.leaderAddress().isEmpty();
         if (failure != null || mayBeStuck || group.retainsMuchHeap()) {
             group.suspend();
         }
-        wasFull = isFull;
-        wasSilent = isSilent;
+        wasDiskFull = isFull;
+        wasSilentCandidate = isSilent;
         if (!isFull) {
-            resume();
+            resumeMember();
         }
-        if (group.isBehind() && group.leader().isPresent()) {
+        if (group.isStateStale() && group.leaderAddress().isPresent()) {
             group.move(this::catchUp);
             LOG.info("This sentinel writes its Raft log again");
         }
@@ -79,20 +79,20 @@ final class LogRecovery implements PeriodicCheck {
     }
 
     /// Ratis never frees a log that it has failed to open. So it gets another try only if that can succeed.
-    private void resume() throws IOException {
-        if (isDamaged) {
+    private void resumeMember() throws IOException {
+        if (isLogDamaged) {
             return;
         }
         try {
-            if (hasFailed) {
+            if (hasResumeFailed) {
                 group.directory().requireIntact();
             }
             group.resume();
-            hasFailed = false;
+            hasResumeFailed = false;
         } catch (IOException failure) {
-            isDamaged = failure instanceof DamagedLogException;
-            if (!hasFailed) {
-                hasFailed = true;
+            isLogDamaged = failure instanceof DamagedLogException;
+            if (!hasResumeFailed) {
+                hasResumeFailed = true;
                 LOG.log(
                         Level.WARNING,
                         "This sentinel takes no part in failovers. If that lasts, restart it. {0}",

@@ -12,15 +12,15 @@ import org.apache.ratis.protocol.RaftPeerId;
 ///
 /// @param id the Raft peer id, which belongs to a data directory. A sentinel that has lost its data gets a new id, so
 ///     that it does not vote again under an id whose earlier votes it has forgotten.
-public record Peer(String id, HostAndPort member) {
+public record Peer(String id, HostAndPort address) {
     /// The length of the longest DNS name. It leaves room for the suffixes of a valid Raft id.
     private static final int HOST_LENGTH_IN_ID_MAX = 255;
 
     /// The peer of a founding member of the group. Its id has no colon, because the names of JMX beans must not contain
     /// one.
-    static Peer founder(HostAndPort member) {
-        var name = member.host().substring(0, Math.min(member.host().length(), HOST_LENGTH_IN_ID_MAX));
-        return new Peer(name.replace(':', '.') + "_" + member.port(), member);
+    static Peer founder(HostAndPort address) {
+        var name = address.host().substring(0, Math.min(address.host().length(), HOST_LENGTH_IN_ID_MAX));
+        return new Peer(name.replace(':', '.') + "_" + address.port(), address);
     }
 
     /// The peers of the founding members. Of members that get the same id, the first one counts.
@@ -31,11 +31,11 @@ public record Peer(String id, HostAndPort member) {
     }
 
     /// Whether the address of a sentinel can be saved and read again.
-    public static boolean isValidAddress(HostAndPort member) {
-        return member.port() > 0
-                && member.port() <= StateLimits.PORT_MAX
-                && member.host().length() <= StateLimits.TEXT_LENGTH_MAX
-                && member.host().chars().noneMatch(Character::isISOControl);
+    public static boolean isValidAddress(HostAndPort address) {
+        return address.port() > 0
+                && address.port() <= StateLimits.PORT_MAX
+                && address.host().length() <= StateLimits.TEXT_LENGTH_MAX
+                && address.host().chars().noneMatch(Character::isISOControl);
     }
 
     public static Peer of(GroupPeer peer) {
@@ -49,14 +49,14 @@ public record Peer(String id, HostAndPort member) {
 
     /// Whether the id and the address from another process may be kept.
     public boolean isValid() {
-        return id.length() <= StateLimits.TEXT_LENGTH_MAX && Peer.isValidAddress(member);
+        return id.length() <= StateLimits.TEXT_LENGTH_MAX && Peer.isValidAddress(address);
     }
 
     public GroupPeer toWire() {
         return GroupPeer.newBuilder()
                 .setId(id)
-                .setHost(member.host())
-                .setPort(member.port())
+                .setHost(address.host())
+                .setPort(address.port())
                 .build();
     }
 
@@ -69,6 +69,6 @@ public record Peer(String id, HostAndPort member) {
     }
 
     RaftPeer toRaft() {
-        return RaftPeer.newBuilder().setId(id).setAddress(member.toString()).build();
+        return RaftPeer.newBuilder().setId(id).setAddress(address.toString()).build();
     }
 }

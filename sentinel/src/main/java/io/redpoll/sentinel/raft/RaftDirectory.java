@@ -24,7 +24,7 @@ public record RaftDirectory(Path path) {
 
     /// The directory in which Ratis keeps its files.
     Path groupDirectory() {
-        return path.resolve(RaftIds.GROUP.getUuid().toString());
+        return path.resolve(RaftIds.GROUP_ID.getUuid().toString());
     }
 
     /// Creates the directory for a new member.
@@ -88,7 +88,7 @@ public record RaftDirectory(Path path) {
     /// @return a line for the log; empty if nothing is damaged
     public Optional<String> setAsideIfDamaged() throws IOException {
         restoreSnapshots();
-        var damaged = hasData() ? LogCheck.damagedFile(path, peerFile()) : Optional.<Path>empty();
+        var damaged = hasData() ? LogCheck.findDamagedFile(path, peerFile()) : Optional.<Path>empty();
         if (damaged.isEmpty()) {
             return Optional.empty();
         }
@@ -97,7 +97,7 @@ public record RaftDirectory(Path path) {
 
     /// @throws IOException if a file is damaged, or cannot be read
     void requireIntact() throws IOException {
-        var damaged = LogCheck.damagedFile(path, peerFile());
+        var damaged = LogCheck.findDamagedFile(path, peerFile());
         if (damaged.isPresent()) {
             throw new IOException("cannot read " + damaged.get());
         }

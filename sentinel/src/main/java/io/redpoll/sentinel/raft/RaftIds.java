@@ -13,11 +13,11 @@ import org.apache.ratis.protocol.RaftGroupId;
 /// process ends, and metrics for each follower. Safe for any thread.
 final class RaftIds {
     /// All groups have the same name. Which sentinels belong together is determined by their ids.
-    static final RaftGroupId GROUP = RaftGroupId.valueOf(UUID.fromString("72656470-6f6c-4c00-8000-73656e74696e"));
+    static final RaftGroupId GROUP_ID = RaftGroupId.valueOf(UUID.fromString("72656470-6f6c-4c00-8000-73656e74696e"));
 
     static final RaftIds PROCESS = new RaftIds(StateLimits.PROCESS.heapBytes() / 4);
 
-    private final Set<String> known = new HashSet<>();
+    private final Set<String> knownIds = new HashSet<>();
     private final long bytesMax;
     private long usedBytes;
 
@@ -26,9 +26,9 @@ final class RaftIds {
     }
 
     /// Adds an id that Ratis already has, even beyond the limit.
-    synchronized void add(String id) {
-        if (known.add(id)) {
-            usedBytes += bytesOf(id);
+    synchronized void addUnchecked(String id) {
+        if (knownIds.add(id)) {
+            usedBytes += heapBytesOf(id);
         }
     }
 
@@ -36,17 +36,17 @@ final class RaftIds {
     ///
     /// @throws IOException if the id is invalid, or if it is new and there are too many
     synchronized void admit(String id) throws IOException {
-        if (known.contains(id)) {
+        if (knownIds.contains(id)) {
             return;
         }
         RaftMessages.require(!id.isEmpty() && id.length() <= StateLimits.TEXT_LENGTH_MAX, "id");
         if (usedBytes >= bytesMax) {
             throw new IOException("a sentinel has met too many others, and must be restarted to meet a new one");
         }
-        if (!MeasuredHeap.allowsGrowth(usedBytes + bytesOf(id), bytesOf(id))) {
+        if (!MeasuredHeap.allowsGrowth(usedBytes + heapBytesOf(id), heapBytesOf(id))) {
             throw new IOException("the heap is too full to meet another sentinel");
         }
-        add(id);
+        addUnchecked(id);
     }
 
     void admitAll(List<Peer> members) throws IOException {
@@ -55,7 +55,7 @@ final class RaftIds {
         }
     }
 
-    private static long bytesOf(String id) {
+    private static long heapBytesOf(String id) {
         return 2048 + 16L * id.length();
     }
 }

@@ -33,76 +33,77 @@ final class RaftInstance implements AutoCloseable {
     /// leaves 3 s for the first reply, which a process that has just started on a busy machine misses.
     private static final TimeDuration NEW_MEMBER_SILENCE_MAX = TimeDuration.valueOf(15, TimeUnit.SECONDS);
 
-    private static final SizeInBytes UNLIMITED = SizeInBytes.valueOf(Integer.MAX_VALUE);
+    private static final SizeInBytes UNLIMITED_SIZE = SizeInBytes.valueOf(Integer.MAX_VALUE);
 
-    private static final TimeDuration LONE_ELECTION_MAX = TimeDuration.valueOf(20, TimeUnit.MILLISECONDS);
+    private static final TimeDuration LONE_ELECTION_TIMEOUT_MAX = TimeDuration.valueOf(20, TimeUnit.MILLISECONDS);
 
     final String id;
 
     /// Whom to ask as long as the log names no members.
-    final List<Peer> firstPeers;
+    final List<Peer> initialPeers;
 
     final RaftTransport transport;
-    final ControlMachine machine = new ControlMachine(this::leave);
+    final ControlMachine stateMachine = new ControlMachine(this::leaveGroup);
     final RaftServer server;
     final GroupClient client;
 
-    private final DivisionInfo info;
+    private final DivisionInfo divisionInfo;
     private final PeerServices service;
     private final CompletableFuture<@Nullable Void> started = new CompletableFuture<>();
 
-    /// @param firstPeers the founders of the group if `self` is among them. Any other sentinel gets the members from
-    ///     the group, and does not vote before that
-    /// @param isKnown whether this member has run before. It then starts only with its files, because a member that
-    ///     has forgotten its votes and entries must not keep its id
+    /// @param initialPeers the founders of the group if `self` is among them. Any other sentinel gets the members
+    ///     from the group, and does not vote before that
+    /// @param hasRunBefore whether this member has run before. It then starts only with its files, because a
+    ///     member that has forgotten its votes and entries must not keep its id
     RaftInstance(
             Path directory,
             Peer self,
-            List<Peer> firstPeers,
-            boolean isKnown,
+            List<Peer> initialPeers,
+            boolean hasRunBefore,
             PeerServer peerServer,
             RaftTransport transport,
             RaftTiming timing,
             StateListener listener)
             throws IOException {
         this.id = self.id();
-        this.firstPeers = List.copyOf(firstPeers);
+        this.initialPeers = List.copyOf(initialPeers);
         this.transport = transport;
-        RaftIds.PROCESS.add(id);
+        RaftIds.PROCESS.addUnchecked(id);
         PrivateFiles.createDirectories(directory);
-        machine.listen(listener);
-        machine.listen(new PrivateLog(new RaftDirectory(directory).groupDirectory()));
-        var founders = firstPeers.contains(self) ? firstPeers : List.<Peer>of();
-        var properties = properties(timing, !isKnown && founders.size() == 1);
-        RaftServerConfigKeys.setStorageDir(properties, storageDirectories(directory, isKnown));
-        var parameters = RaftTransportType.select(transport, properties);
+        stateMachine.addListener(listener);
+        stateMachine.addListener(new PrivateLog(new RaftDirectory(directory).groupDirectory()));
+        var founders = initialPeers.contains(self) ? initialPeers : List.<Peer>of();
+        var properties = properties(timing, !hasRunBefore && founders.size() == 1);
+        RaftServerConfigKeys.setStorageDir(properties, storageDirectories(directory, hasRunBefore));
+        var parameters = RaftTransportType.configureServer(transport, properties);
         server = RaftServer.newBuilder()
                 .setServerId(RaftPeerId.valueOf(id))
-                .setGroup(group(founders))
+                .setGroup(raftGroupOf(founders))
                 .setProperties(properties)
                 .setParameters(parameters)
-                .setStateMachine(machine)
-                .setOption(isKnown ? StartupOption.RECOVER : StartupOption.FORMAT)
+                .setStateMachine(stateMachine)
+                .setOption(hasRunBefore ? StartupOption.RECOVER : StartupOption.FORMAT)
                 .build();
         start(server, directory);
-        var division = server.getDivision(RaftIds.GROUP);
-        info = division.getInfo();
-        machine.started(division.getRaftLog().getNextIndex());
-        var own = new RaftService(server, machine::state, transport::present);
-        transport.deliverOwnTo(own);
+        var division = server.getDivision(RaftIds.GROUP_ID);
+        divisionInfo = division.getInfo();
+        stateMachine.setFirstNewIndex(division.getRaftLog().getNextIndex());
+        var own = new RaftService(server, stateMachine::state, transport::withCurrentAddress);
+        transport.setLocalService(own);
         service = peerServer.offerServices(own);
         started.complete(null);
         client = new GroupClient(transport);
     }
 
-    private static RaftGroup group(List<Peer> peers) {
-        return RaftGroup.valueOf(RaftIds.GROUP, peers.stream().map(Peer::toRaft).toList());
+    private static RaftGroup raftGroupOf(List<Peer> peers) {
+        return RaftGroup.valueOf(
+                RaftIds.GROUP_ID, peers.stream().map(Peer::toRaft).toList());
     }
 
     /// If Ratis has one directory and cannot list it, for instance without a free file descriptor, it deletes the log
     /// and starts anew. With a second directory, which never exists, it fails instead.
-    private static List<File> storageDirectories(Path directory, boolean isKnown) {
-        return isKnown
+    private static List<File> storageDirectories(Path directory, boolean hasRunBefore) {
+        return hasRunBefore
                 ? List.of(directory.toFile(), directory.resolve("absent").toFile())
                 : List.of(directory.toFile());
     }
@@ -113,15 +114,17 @@ final class RaftInstance implements AutoCloseable {
         } catch (IOException | RuntimeException failed) {
             server.close();
             var reason = "Cannot use the Raft log in " + directory + ": " + PeerErrors.describe(failed);
-            throw isContradiction(failed) ? new DamagedLogException(reason, failed) : new IOException(reason, failed);
+            throw isRatisAssertionFailure(failed)
+                    ? new DamagedLogException(reason, failed)
+                    : new IOException(reason, failed);
         }
     }
 
     /// Whether an assertion of Ratis has failed, rather than the disk.
-    private static boolean isContradiction(Throwable failure) {
+    private static boolean isRatisAssertionFailure(Throwable failure) {
         var cause = failure.getCause();
         if (cause != null) {
-            return isContradiction(cause);
+            return isRatisAssertionFailure(cause);
         }
         var frames = failure.getStackTrace();
         return frames.length > 0 && frames[0].getClassName().equals(Preconditions.class.getName());
@@ -135,7 +138,7 @@ final class RaftInstance implements AutoCloseable {
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, min);
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, max);
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, isAlone ? TimeDuration.ONE_MILLISECOND : min);
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, isAlone ? LONE_ELECTION_MAX : max);
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, isAlone ? LONE_ELECTION_TIMEOUT_MAX : max);
         // By default, a leader that has lost its majority is no candidate for 10 s, although it may have the only
         // complete log.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, max);
@@ -158,11 +161,11 @@ final class RaftInstance implements AutoCloseable {
         RaftServerConfigKeys.Log.setWriteBufferSize(properties, SizeInBytes.valueOf("1MB"));
         // Closing the log during an eviction is a deadlock (RATIS-2719). LogCompaction keeps the log small instead.
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, Integer.MAX_VALUE);
-        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, UNLIMITED);
+        RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, UNLIMITED_SIZE);
         // A thread that waits for room in the queue holds the log's lock, which the queue's thread needs if it fails.
         // Only admitted entries get there.
         RaftServerConfigKeys.Log.setQueueElementLimit(properties, Integer.MAX_VALUE);
-        RaftServerConfigKeys.Log.setQueueByteLimit(properties, UNLIMITED);
+        RaftServerConfigKeys.Log.setQueueByteLimit(properties, UNLIMITED_SIZE);
         RaftServerConfigKeys.Log.Appender.setBufferByteLimit(properties, RaftMessages.ENTRY_SIZE_MAX);
         RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
         // Followers can make the leader load all segments that it still has.
@@ -176,16 +179,16 @@ final class RaftInstance implements AutoCloseable {
 
     /// The latest term that this member has seen, even if it could not save it. Also valid after [#close()].
     long term() {
-        return info.getCurrentTerm();
+        return divisionInfo.getCurrentTerm();
     }
 
     boolean isCandidate() {
-        return info.isCandidate();
+        return divisionInfo.isCandidate();
     }
 
     /// Stops this member. This runs on another thread, because Ratis waits for the caller's thread while it closes, and
     /// only after the start is complete.
-    private void leave() {
+    private void leaveGroup() {
         var _ = started.thenRunAsync(
                 () -> {
                     try {

@@ -45,7 +45,7 @@ final class RaftMessages {
 
     /// The types of Ratis for our version of protobuf. Loaded only for the first large message.
     private static final class Types {
-        static final FileDescriptor ALL = load();
+        static final FileDescriptor RAFT_PROTO_FILE = load();
 
         private static FileDescriptor load() {
             try {
@@ -66,8 +66,8 @@ final class RaftMessages {
     @SuppressWarnings("unchecked") // a parser returns its own type
     static <M extends Message> M parse(M type, ByteBuffer bytes, long parsedBytesMax) throws IOException {
         if (bytes.remaining() > UNCHECKED_BYTES_MAX) {
-            var descriptor =
-                    Types.ALL.findMessageTypeByName(type.getDescriptorForType().getName());
+            var descriptor = Types.RAFT_PROTO_FILE.findMessageTypeByName(
+                    type.getDescriptorForType().getName());
             require(StateLimits.parsedBytes(descriptor, bytes.duplicate()) <= parsedBytesMax, "size");
         }
         return (M) DiscardUnknownFieldsParser.wrap(type.getParserForType()).parseFrom(bytes);
@@ -75,7 +75,7 @@ final class RaftMessages {
 
     /// Parses the reply to a client's request. Drops stack traces and causes, which Ratis would deserialize as
     /// Java objects of any class and size.
-    static RaftClientReply clientReply(ByteBuffer bytes) throws IOException {
+    static RaftClientReply parseClientReply(ByteBuffer bytes) throws IOException {
         var reply = parse(RaftClientReplyProto.getDefaultInstance(), bytes).toBuilder()
                 .clearCommitInfos();
         checkId(reply.getRpcReply().getReplyId());
@@ -115,18 +115,18 @@ final class RaftMessages {
     }
 
     static void checkServerHeader(RaftRpcRequestProto header, long term) throws IOException {
-        checkCounter(term);
+        checkTermOrIndex(term);
         checkId(header.getRequestorId());
         checkId(header.getReplyId());
     }
 
     static void checkServerReply(RaftRpcReplyProto header, long term) throws IOException {
-        checkCounter(term);
+        checkTermOrIndex(term);
         checkId(header.getReplyId());
     }
 
     /// Keeps a term or an index from overflowing.
-    static void checkCounter(long counter) throws IOException {
+    static void checkTermOrIndex(long counter) throws IOException {
         require(counter >= 0 && counter <= COUNTER_AHEAD_OF_CLOCK_MAX + System.currentTimeMillis(), "term or index");
     }
 

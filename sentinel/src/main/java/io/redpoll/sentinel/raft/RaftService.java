@@ -51,23 +51,23 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     private static final long STOP_CHECK_MS = 250;
 
     private final RaftServer server;
-    private final EntryAdmission admission;
-    private final FollowerAdmission follower;
+    private final EntryAdmission entryAdmission;
+    private final FollowerAdmission followerAdmission;
     private final LogPositions positions;
 
     /// Ratis keeps each list of members until it stops. Every new leader writes one.
-    private final EntryRate memberLists =
+    private final EntryRate memberListRate =
             new EntryRate(StateLimits.PROCESS.heapBytes() / 8, Duration.ofDays(1), MonotonicClock.SYSTEM);
 
-    private final AtomicLong candidateTerm = new AtomicLong();
+    private final AtomicLong lastCandidacyTerm = new AtomicLong();
     private long nextElectionNs = System.nanoTime();
     private long nextTransferNs = nextElectionNs;
 
     RaftService(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withPresentAddress) {
         this.server = server;
-        this.admission = new EntryAdmission(server, state, withPresentAddress);
+        this.entryAdmission = new EntryAdmission(server, state, withPresentAddress);
         this.positions = new LogPositions(server, StateLimits.PROCESS.heapBytes());
-        this.follower = new FollowerAdmission(server, state, memberLists, positions, StateLimits.PROCESS);
+        this.followerAdmission = new FollowerAdmission(server, state, memberListRate, positions, StateLimits.PROCESS);
     }
 
     /// When machines swap their addresses, a request for one member may reach another one. Ratis itself would answer
@@ -79,7 +79,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// The leader according to this member; empty if it knows none, or has left its group.
     Optional<RaftPeerId> leader() {
         try {
-            var info = server.getDivision(RaftIds.GROUP).getInfo();
+            var info = server.getDivision(RaftIds.GROUP_ID).getInfo();
             return info.isAlive() ? Optional.ofNullable(info.getLeaderId()) : Optional.empty();
         } catch (IOException closing) {
             return Optional.empty();
@@ -93,7 +93,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                 throw new IOException("another sentinel answers there");
             }
             replies.onNext(RaftReply.newBuilder()
-                    .setReply(answer(request, RaftMessages.REQUEST_MS_MAX))
+                    .setReply(handleRequest(request, RaftMessages.REQUEST_MS_MAX))
                     .build());
             replies.onCompleted();
         } catch (IOException failed) {
@@ -103,9 +103,9 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     }
 
     /// @param timeoutMs how long to wait for the group's decision on a client's request
-    ByteString answer(RaftRequest request, long timeoutMs) throws IOException {
+    ByteString handleRequest(RaftRequest request, long timeoutMs) throws IOException {
         try {
-            return RaftTransport.bytes(reply(request, timeoutMs));
+            return RaftTransport.serialize(dispatchRequest(request, timeoutMs));
         } catch (SetConfigurationException outdated) {
             throw new SetConfigurationException("the group has other members by now");
         } catch (ReconfigurationTimeoutException silent) {
@@ -115,7 +115,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
         }
     }
 
-    private MessageLite reply(RaftRequest request, long timeoutMs) throws IOException {
+    private MessageLite dispatchRequest(RaftRequest request, long timeoutMs) throws IOException {
         return switch (request.getRequestCase()) {
             case REQUEST_VOTE -> {
                 var vote = parse(RequestVoteRequestProto.getDefaultInstance(), request.getRequestVote());
@@ -123,9 +123,10 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                 positions.admit(vote.getCandidateLastEntry());
                 yield server.requestVote(vote);
             }
-            case APPEND_ENTRIES -> follower.append(request.getAppendEntries().asReadOnlyByteBuffer());
+            case APPEND_ENTRIES ->
+                followerAdmission.appendEntries(request.getAppendEntries().asReadOnlyByteBuffer());
             case INSTALL_SNAPSHOT ->
-                follower.install(request.getInstallSnapshot().asReadOnlyByteBuffer());
+                followerAdmission.installSnapshot(request.getInstallSnapshot().asReadOnlyByteBuffer());
             case START_ELECTION -> {
                 var start = parse(StartLeaderElectionRequestProto.getDefaultInstance(), request.getStartElection());
                 RaftMessages.checkServerHeader(
@@ -137,7 +138,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
             case SET_CONFIGURATION ->
                 ClientProtoUtils.toRaftClientReplyProto(changeMembers(request.getSetConfiguration(), timeoutMs));
             case TRANSFER_LEADERSHIP ->
-                ClientProtoUtils.toRaftClientReplyProto(transfer(request.getTransferLeadership(), timeoutMs));
+                ClientProtoUtils.toRaftClientReplyProto(transferLeadership(request.getTransferLeadership(), timeoutMs));
             case REQUEST_NOT_SET -> throw new IOException("the request is empty");
         };
     }
@@ -161,15 +162,15 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     ///
     /// @throws IOException if it must not ask for votes
     void admitCandidacy(long term) throws IOException {
-        if (candidateTerm.get() == term) {
+        if (lastCandidacyTerm.get() == term) {
             return;
         }
-        if (!memberLists.hasRoom()) {
+        if (!memberListRate.hasRoom()) {
             throw new IOException("this sentinel has had too many elections");
         }
-        if (candidateTerm.getAndSet(term) != term) {
-            var members = server.getDivision(RaftIds.GROUP).getRaftConf().getAllPeers();
-            memberLists.add(members.stream()
+        if (lastCandidacyTerm.getAndSet(term) != term) {
+            var members = server.getDivision(RaftIds.GROUP_ID).getRaftConf().getAllPeers();
+            memberListRate.charge(members.stream()
                     .mapToInt(member -> member.getRaftPeerProto().getSerializedSize())
                     .sum());
         }
@@ -185,7 +186,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
         RaftMessages.checkClientHeader(entry.getRpcRequest());
         RaftMessages.require(entry.getWrite().getReplication() == ReplicationLevel.MAJORITY, "replication level");
         var request = ClientProtoUtils.toRaftClientRequest(entry);
-        return admission.submit(request, () -> await(server.submitClientRequestAsync(request), timeoutMs));
+        return entryAdmission.submit(request, () -> awaitReply(server.submitClientRequestAsync(request), timeoutMs));
     }
 
     /// While another change is in progress, the caller is told to ask again.
@@ -199,26 +200,27 @@ final class RaftService extends RaftGrpc.RaftImplBase {
                 "list of members");
         RaftMessages.checkMembers(members.getCurrentPeersList(), members.getPeersList());
         var request = ClientProtoUtils.toSetConfigurationRequest(members);
-        if (!memberLists.hasRoom()) {
+        if (!memberListRate.hasRoom()) {
             throw new IOException("the members have changed too often, try again later");
         }
         try {
-            var reply = await(server.setConfigurationAsync(request), timeoutMs);
+            var reply = awaitReply(server.setConfigurationAsync(request), timeoutMs);
             if (reply.isSuccess()) {
-                memberLists.add(2 * bytes.size()); // a change takes two entries
+                memberListRate.charge(2 * bytes.size()); // a change takes two entries
             }
             return reply;
         } catch (ReconfigurationInProgressException busy) {
-            return admission.askAgain(request);
+            return entryAdmission.retryLaterReply(request);
         }
     }
 
-    private RaftClientReply transfer(ByteString bytes, long timeoutMs) throws IOException {
+    private RaftClientReply transferLeadership(ByteString bytes, long timeoutMs) throws IOException {
         var transfer = parse(TransferLeadershipRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkClientHeader(transfer.getRpcRequest());
         RaftMessages.checkId(transfer.getNewLeader().getId());
         admitTransfer();
-        return await(server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer)), timeoutMs);
+        return awaitReply(
+                server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer)), timeoutMs);
     }
 
     private synchronized void admitTransfer() throws IOException {
@@ -229,7 +231,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     }
 
     /// Also ends if this member stops, because Ratis may never answer a request that arrives at that moment.
-    private RaftClientReply await(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {
+    private RaftClientReply awaitReply(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {
         for (long leftMs = timeoutMs; leftMs > 0; leftMs -= STOP_CHECK_MS) {
             try {
                 return reply.get(Math.min(leftMs, STOP_CHECK_MS), TimeUnit.MILLISECONDS);

@@ -50,12 +50,12 @@ import org.jspecify.annotations.Nullable;
 /// Safe for use by any thread.
 ///
 /// Ratis stores the address that a member had when it entered the group, and never changes it. This class knows the
-/// members that have [moved][#moved] since.
+/// members that have [moved][#updateAddress] since.
 final class RaftTransport implements RaftServerRpc {
     /// The pause after a follower was not reachable. Ratis alone would try to connect 20 times a second.
     private static final long UNREACHABLE_PAUSE_MS = 150;
 
-    static final int MOVES_MAX = 256;
+    static final int MOVED_ADDRESSES_MAX = 256;
 
     /// The limit for replies without a cluster map.
     private static final int REPLY_BYTES_MAX = 64 << 10;
@@ -63,65 +63,67 @@ final class RaftTransport implements RaftServerRpc {
     private static final int SNAPSHOT_BYTES_MAX = 2 * StateLimits.PROCESS.stateBytesMax();
 
     /// One permit for each byte of the snapshots that are being sent.
-    private final Semaphore snapshotCopies = new Semaphore(SNAPSHOT_BYTES_MAX, true);
+    private final Semaphore snapshotBytePermits = new Semaphore(SNAPSHOT_BYTES_MAX, true);
 
     private final Function<HostAndPort, Channel> channels;
-    private final int serverMsMax;
-    private final Map<String, HostAndPort> stored = new ConcurrentHashMap<>();
-    private final Map<String, HostAndPort> moved = new ConcurrentHashMap<>();
+    private final int serverRpcTimeoutMs;
+    private final Map<String, HostAndPort> storedAddresses = new ConcurrentHashMap<>();
+    private final Map<String, HostAndPort> movedAddresses = new ConcurrentHashMap<>();
     private final Map<String, GrowingTimeout> followerTimeouts = new ConcurrentHashMap<>();
-    private volatile @Nullable RaftService own;
+    private volatile @Nullable RaftService localService;
     private volatile long askedForVoteAtNs = System.nanoTime();
 
-    /// @param serverMsMax the timeout for votes, and the usual one for log entries
-    RaftTransport(Function<HostAndPort, Channel> channels, int serverMsMax) {
+    /// @param serverRpcTimeoutMs the timeout for votes, and the usual one for log entries
+    RaftTransport(Function<HostAndPort, Channel> channels, int serverRpcTimeoutMs) {
         this.channels = channels;
-        this.serverMsMax = serverMsMax;
+        this.serverRpcTimeoutMs = serverRpcTimeoutMs;
     }
 
     /// Sets the service of this member, which then gets its own requests without a connection or a login.
-    void deliverOwnTo(RaftService service) {
-        own = service;
+    void setLocalService(RaftService service) {
+        localService = service;
     }
 
     /// The leader according to this member; empty if it knows none.
     Optional<RaftPeerId> leader() {
-        var service = own;
+        var service = localService;
         return service == null ? Optional.empty() : service.leader();
     }
 
     /// Records the present address of a member.
-    void moved(Peer peer) {
-        moved.put(peer.id(), peer.member());
+    void updateAddress(Peer peer) {
+        movedAddresses.put(peer.id(), peer.address());
     }
 
     /// Keeps only the addresses of the members if there are many, because a caller may announce any id.
-    void forgetMovesIfMany(Supplier<List<Peer>> members) {
-        if (moved.size() >= MOVES_MAX) {
-            moved.keySet().retainAll(members.get().stream().map(Peer::id).toList());
+    void pruneMovedAddresses(Supplier<List<Peer>> members) {
+        if (movedAddresses.size() >= MOVED_ADDRESSES_MAX) {
+            movedAddresses
+                    .keySet()
+                    .retainAll(members.get().stream().map(Peer::id).toList());
         }
     }
 
     /// The member with its present address.
-    Peer present(Peer peer) {
-        return new Peer(peer.id(), moved.getOrDefault(peer.id(), peer.member()));
+    Peer withCurrentAddress(Peer peer) {
+        return new Peer(peer.id(), movedAddresses.getOrDefault(peer.id(), peer.address()));
     }
 
     @Override
     public void addRaftPeers(Collection<RaftPeer> peers) {
-        peers.forEach(peer -> RaftIds.PROCESS.add(peer.getId().toString()));
-        peers.stream().map(Peer::of).forEach(peer -> stored.put(peer.id(), peer.member()));
+        peers.forEach(peer -> RaftIds.PROCESS.addUnchecked(peer.getId().toString()));
+        peers.stream().map(Peer::of).forEach(peer -> storedAddresses.put(peer.id(), peer.address()));
     }
 
     @Override
     public RequestVoteReplyProto requestVote(RequestVoteRequestProto vote) throws IOException {
         askedForVoteAtNs = System.nanoTime();
-        var service = own;
+        var service = localService;
         if (service != null && !vote.getPreVote()) {
             service.admitCandidacy(vote.getCandidateTerm());
         }
-        var request = to(vote.getServerRequest()).setRequestVote(bytes(vote));
-        var reply = RaftMessages.parse(RequestVoteReplyProto.getDefaultInstance(), call(request, serverMsMax));
+        var request = requestTo(vote.getServerRequest()).setRequestVote(serialize(vote));
+        var reply = RaftMessages.parse(RequestVoteReplyProto.getDefaultInstance(), call(request, serverRpcTimeoutMs));
         RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
         if (service != null) {
             service.admitVote(reply);
@@ -136,7 +138,7 @@ final class RaftTransport implements RaftServerRpc {
 
     @Override
     public AppendEntriesReplyProto appendEntries(AppendEntriesRequestProto entries) throws IOException {
-        var request = to(entries.getServerRequest()).setAppendEntries(bytes(entries));
+        var request = requestTo(entries.getServerRequest()).setAppendEntries(serialize(entries));
         var reply = RaftMessages.parse(AppendEntriesReplyProto.getDefaultInstance(), callFollower(request));
         RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
         return reply;
@@ -146,17 +148,17 @@ final class RaftTransport implements RaftServerRpc {
     public InstallSnapshotReplyProto installSnapshot(InstallSnapshotRequestProto part) throws IOException {
         int permits = Math.min(part.getSerializedSize(), SNAPSHOT_BYTES_MAX);
         try {
-            snapshotCopies.acquire(permits);
+            snapshotBytePermits.acquire(permits);
         } catch (InterruptedException closing) {
-            throw shuttingDown();
+            throw shutdownException();
         }
         try {
-            var request = to(part.getServerRequest()).setInstallSnapshot(bytes(part));
+            var request = requestTo(part.getServerRequest()).setInstallSnapshot(serialize(part));
             var reply = RaftMessages.parse(InstallSnapshotReplyProto.getDefaultInstance(), callFollower(request));
             RaftMessages.checkServerReply(reply.getServerReply(), reply.getTerm());
             return reply;
         } finally {
-            snapshotCopies.release(permits);
+            snapshotBytePermits.release(permits);
         }
     }
 
@@ -164,8 +166,8 @@ final class RaftTransport implements RaftServerRpc {
         var timeout = followerTimeouts.computeIfAbsent(request.getRecipient(), _ -> new GrowingTimeout());
         long beganNs = System.nanoTime();
         try {
-            var reply = call(request, timeout.of(serverMsMax));
-            if (System.nanoTime() - beganNs < TimeUnit.MILLISECONDS.toNanos(serverMsMax)) {
+            var reply = call(request, timeout.of(serverRpcTimeoutMs));
+            if (System.nanoTime() - beganNs < TimeUnit.MILLISECONDS.toNanos(serverRpcTimeoutMs)) {
                 timeout.reset();
             }
             return reply;
@@ -184,42 +186,44 @@ final class RaftTransport implements RaftServerRpc {
         try {
             Thread.sleep(ms);
         } catch (InterruptedException closing) {
-            throw shuttingDown();
+            throw shutdownException();
         }
     }
 
     /// Keeps the thread interrupted.
-    static InterruptedIOException shuttingDown() {
+    static InterruptedIOException shutdownException() {
         Thread.currentThread().interrupt();
         return new InterruptedIOException("this sentinel is shutting down");
     }
 
     @Override
     public StartLeaderElectionReplyProto startLeaderElection(StartLeaderElectionRequestProto start) throws IOException {
-        var request = to(start.getServerRequest()).setStartElection(bytes(start));
-        return RaftMessages.parse(StartLeaderElectionReplyProto.getDefaultInstance(), call(request, serverMsMax));
+        var request = requestTo(start.getServerRequest()).setStartElection(serialize(start));
+        return RaftMessages.parse(
+                StartLeaderElectionReplyProto.getDefaultInstance(), call(request, serverRpcTimeoutMs));
     }
 
     /// Sends a client's request to the member that it names.
     ///
     /// @param mapBytesMax the size of the cluster map that the reply may contain; the caller has reserved its heap
-    RaftClientReply send(RaftClientRequest asked, long timeoutMs, int mapBytesMax) throws IOException {
-        var request = RaftRequest.newBuilder().setRecipient(asked.getServerId().toString());
-        switch (asked) {
+    RaftClientReply send(RaftClientRequest clientRequest, long timeoutMs, int mapBytesMax) throws IOException {
+        var request = RaftRequest.newBuilder()
+                .setRecipient(clientRequest.getServerId().toString());
+        switch (clientRequest) {
             case SetConfigurationRequest members ->
-                request.setSetConfiguration(bytes(ClientProtoUtils.toSetConfigurationRequestProto(members)));
+                request.setSetConfiguration(serialize(ClientProtoUtils.toSetConfigurationRequestProto(members)));
             case TransferLeadershipRequest transfer ->
-                request.setTransferLeadership(bytes(ClientProtoUtils.toTransferLeadershipRequestProto(transfer)));
-            default -> request.setSubmit(bytes(ClientProtoUtils.toRaftClientRequestProto(asked)));
+                request.setTransferLeadership(serialize(ClientProtoUtils.toTransferLeadershipRequestProto(transfer)));
+            default -> request.setSubmit(serialize(ClientProtoUtils.toRaftClientRequestProto(clientRequest)));
         }
-        return RaftMessages.clientReply(call(request, timeoutMs, mapBytesMax));
+        return RaftMessages.parseClientReply(call(request, timeoutMs, mapBytesMax));
     }
 
-    private static RaftRequest.Builder to(RaftRpcRequestProto header) {
+    private static RaftRequest.Builder requestTo(RaftRpcRequestProto header) {
         return RaftRequest.newBuilder().setRecipient(header.getReplyId().toStringUtf8());
     }
 
-    static ByteString bytes(MessageLite message) {
+    static ByteString serialize(MessageLite message) {
         return UnsafeByteOperations.unsafeWrap(message.toByteArray());
     }
 
@@ -229,11 +233,11 @@ final class RaftTransport implements RaftServerRpc {
 
     private ByteBuffer call(RaftRequest.Builder request, long timeoutMs, int mapBytesMax) throws IOException {
         var id = request.getRecipient();
-        var service = own;
+        var service = localService;
         if (service != null && service.isRecipient(id)) {
-            return service.answer(request.build(), timeoutMs).asReadOnlyByteBuffer();
+            return service.handleRequest(request.build(), timeoutMs).asReadOnlyByteBuffer();
         }
-        var member = moved.getOrDefault(id, stored.get(id));
+        var member = movedAddresses.getOrDefault(id, storedAddresses.get(id));
         if (member == null) {
             throw new IOException("the address of " + id + " is not known");
         }
@@ -246,7 +250,7 @@ final class RaftTransport implements RaftServerRpc {
                     .asReadOnlyByteBuffer();
         } catch (StatusRuntimeException failed) {
             if (Thread.currentThread().isInterrupted()) {
-                throw shuttingDown();
+                throw shutdownException();
             }
             if (failed.getStatus().getCode() == Status.Code.FAILED_PRECONDITION) {
                 throw new SetConfigurationException(

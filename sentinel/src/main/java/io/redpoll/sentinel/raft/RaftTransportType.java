@@ -10,13 +10,13 @@ import org.apache.ratis.server.ServerFactory;
 
 /// Makes a Ratis server use a [RaftTransport]. Public only because Ratis creates it by its name.
 public final class RaftTransportType implements RpcType {
-    private static final String KEY = "redpoll.transport";
+    private static final String TRANSPORT_PARAMETER = "redpoll.transport";
 
     /// Changes the properties of a server so that it uses the transport, and returns the parameters for it.
-    static Parameters select(RaftTransport transport, RaftProperties properties) {
+    static Parameters configureServer(RaftTransport transport, RaftProperties properties) {
         RaftConfigKeys.Rpc.setType(properties, new RaftTransportType());
         var parameters = new Parameters();
-        parameters.put(KEY, transport, RaftTransport.class);
+        parameters.put(TRANSPORT_PARAMETER, transport, RaftTransport.class);
         return parameters;
     }
 
@@ -30,7 +30,7 @@ public final class RaftTransportType implements RpcType {
         return new ServerFactory() {
             @Override
             public RaftServerRpc newRaftServerRpc(RaftServer server) {
-                return parameters.getNonNull(KEY, RaftTransport.class);
+                return parameters.getNonNull(TRANSPORT_PARAMETER, RaftTransport.class);
             }
 
             @Override

@@ -16,42 +16,42 @@ final class ShownState {
 
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
 
-    private volatile ControlState shown = ControlState.empty();
+    private volatile ControlState visibleState = ControlState.empty();
 
     @GuardedBy("this")
     private ControlState appliedState = ControlState.empty();
 
     @GuardedBy("this")
-    private boolean isHeld;
+    private boolean isFrozen;
 
     ControlState state() {
-        return shown;
+        return visibleState;
     }
 
-    void listen(StateListener listener) {
+    void addListener(StateListener listener) {
         listeners.add(listener);
     }
 
     /// Returns the listener for a log that is applied from its beginning.
-    synchronized StateListener ofNewLog() {
+    synchronized StateListener listenerForNewLog() {
         appliedState = ControlState.empty();
         return new StateListener() {
             @Override
-            public void applied(ControlState before, ControlState after, ControlEntry entry) {
-                show(after, listener -> listener.applied(before, after, entry));
+            public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
+                updateAndNotify(after, listener -> listener.onApplied(before, after, entry));
             }
 
             @Override
-            public void replayed(ControlState before, ControlState after, ControlEntry entry) {
-                show(after, listener -> listener.replayed(before, after, entry));
+            public void onReplayed(ControlState before, ControlState after, ControlEntry entry) {
+                updateAndNotify(after, listener -> listener.onReplayed(before, after, entry));
             }
         };
     }
 
-    private synchronized void show(ControlState state, Consumer<StateListener> notification) {
+    private synchronized void updateAndNotify(ControlState state, Consumer<StateListener> notification) {
         appliedState = state;
-        if (!isHeld) {
-            shown = state;
+        if (!isFrozen) {
+            visibleState = state;
             for (var listener : listeners) {
                 try {
                     notification.accept(listener);
@@ -62,17 +62,17 @@ final class ShownState {
         }
     }
 
-    synchronized void hold() {
-        isHeld = true;
+    synchronized void freeze() {
+        isFrozen = true;
     }
 
     /// Shows the state of the log again. To listeners, that looks like a snapshot from another sentinel.
-    synchronized void release() {
-        if (isHeld) {
-            isHeld = false;
-            var before = shown;
+    synchronized void unfreeze() {
+        if (isFrozen) {
+            isFrozen = false;
+            var before = visibleState;
             var after = appliedState;
-            show(after, listener -> listener.applied(before, after, ControlEntry.getDefaultInstance()));
+            updateAndNotify(after, listener -> listener.onApplied(before, after, ControlEntry.getDefaultInstance()));
         }
     }
 }

@@ -16,7 +16,7 @@ final class SlowLogWatchdog implements PeriodicCheck {
     private final ControlGroup group;
 
     /// The index of the last flushed entry at the previous check, if a majority had later ones.
-    private long behindAt = NOT_BEHIND;
+    private long laggingFlushIndex = NOT_BEHIND;
 
     SlowLogWatchdog(ControlGroup group) {
         this.group = group;
@@ -29,10 +29,10 @@ final class SlowLogWatchdog implements PeriodicCheck {
 
     @Override
     public void check() throws IOException {
-        long before = behindAt;
-        behindAt = flushIndexIfBehind();
-        if (behindAt != NOT_BEHIND && behindAt == before) {
-            group.startElection(group.self())
+        long before = laggingFlushIndex;
+        laggingFlushIndex = flushIndexIfBehind();
+        if (laggingFlushIndex != NOT_BEHIND && laggingFlushIndex == before) {
+            group.startElection(group.selfAddress())
                     .ifPresent(candidate -> LOG.log(
                             Level.WARNING, "The disk of the Raft log does not answer, electing {0}", candidate));
         }

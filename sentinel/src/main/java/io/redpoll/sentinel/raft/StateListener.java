@@ -9,10 +9,10 @@ public interface StateListener {
     /// Called after the entry was applied.
     ///
     /// @param entry empty if a whole snapshot came from another sentinel
-    void applied(ControlState before, ControlState after, ControlEntry entry);
+    void onApplied(ControlState before, ControlState after, ControlEntry entry);
 
-    /// Called instead of [#applied] for entries that were already in the log when this sentinel started.
-    default void replayed(ControlState before, ControlState after, ControlEntry entry) {
-        applied(before, after, entry);
+    /// Called instead of [#onApplied] for entries that were already in the log when this sentinel started.
+    default void onReplayed(ControlState before, ControlState after, ControlEntry entry) {
+        onApplied(before, after, entry);
     }
 }

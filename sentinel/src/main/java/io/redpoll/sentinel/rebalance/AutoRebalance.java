@@ -31,10 +31,10 @@ import java.util.stream.Collectors;
 /// differ, the most cautious one applies.
 public final class AutoRebalance implements AutoCloseable {
     private static final long PERIOD_MS = 10_000;
-    private static final int ANSWER_MS_MAX = 5_000;
+    private static final int REPLY_TIMEOUT_MS = 5_000;
 
     /// The speed of each migration in bytes per second, so low that clients do not notice it.
-    private static final long RATE_MAX = 10 << 20;
+    private static final long BYTES_PER_SECOND_MAX = 10 << 20;
 
     private final ControlGroup group;
     private final Health health;
@@ -74,44 +74,45 @@ public final class AutoRebalance implements AutoCloseable {
 
     private void checkIfLeader() {
         try {
-            if (group.leads()) {
-                look();
+            if (group.isLeader()) {
+                checkBalance();
             } else {
-                forget();
+                resetHistory();
             }
         } catch (RuntimeException failure) {
-            events.notice("cannot compare the load of the shards, trying again: " + failure);
+            events.logNotice("cannot compare the load of the shards, trying again: " + failure);
         }
     }
 
-    private void forget() {
+    private void resetHistory() {
         history = new LoadHistory();
         policy = new RebalancePolicy();
         advice = "";
     }
 
-    private void look() {
+    private void checkBalance() {
         var map = group.state().map();
-        if (map.getShardsCount() < 2 || isNodeMissing(map)) {
+        if (map.getShardsCount() < 2 || isAnyNodeDown(map)) {
             return;
         }
         var reports = new HashMap<String, LoadHistory.Report>();
         try {
             for (var shard : map.getShardsList()) {
-                var reply = channels.slotBalance(node(map, shard.getMaster()), ANSWER_MS_MAX)
+                var reply = channels.slotBalanceStub(node(map, shard.getMaster()), REPLY_TIMEOUT_MS)
                         .loads(SlotLoadsRequest.getDefaultInstance());
                 reports.put(shard.getMaster(), LoadHistory.Report.of(shard, reply));
             }
         } catch (StatusRuntimeException unanswered) {
             if (unanswered.getStatus().getCode() == Status.Code.UNIMPLEMENTED) {
-                forget(); // it has an older version, which does not send this setting
+                resetHistory(); // it has an older version, which does not send this setting
             }
             return;
         }
-        var replies = reports.values().stream().map(LoadHistory.Report::own).toList();
-        var mode = mode(replies);
+        var replies =
+                reports.values().stream().map(LoadHistory.Report::ownLoads).toList();
+        var mode = mostCautiousMode(replies);
         if (mode == RebalanceMode.OFF) {
-            forget();
+            resetHistory();
             return;
         }
         boolean isQuiet = map.getMovesCount() == 0
@@ -119,19 +120,20 @@ public final class AutoRebalance implements AutoCloseable {
                 && replies.stream().noneMatch(SlotLoadsReply::getMigrating);
         var loads = history.add(reports, isQuiet);
         if (isQuiet) {
-            var plan = policy.look(map.getShardsList(), loads.weights(), clock.nowNs());
-            act(mode, map, RebalancePolicy.fitting(plan, loads.bytes(), roomBytes(reports)), loads);
+            var plan = policy.planMoves(map.getShardsList(), loads.weights(), clock.nowNs());
+            moveOrAdvise(
+                    mode, map, RebalancePolicy.stepsThatFit(plan, loads.bytes(), roomBytesByMaster(reports)), loads);
         }
     }
 
-    private static Map<String, Long> roomBytes(Map<String, LoadHistory.Report> reports) {
+    private static Map<String, Long> roomBytesByMaster(Map<String, LoadHistory.Report> reports) {
         return reports.entrySet().stream()
-                .filter(entry -> entry.getValue().own().hasRoomBytes())
+                .filter(entry -> entry.getValue().ownLoads().hasRoomBytes())
                 .collect(Collectors.toMap(
-                        Map.Entry::getKey, entry -> entry.getValue().own().getRoomBytes()));
+                        Map.Entry::getKey, entry -> entry.getValue().ownLoads().getRoomBytes()));
     }
 
-    private boolean isNodeMissing(ClusterMap map) {
+    private boolean isAnyNodeDown(ClusterMap map) {
         var down = health.down();
         return map.getNodesList().stream().anyMatch(node -> node.getFailing() || down.contains(node.getId()));
     }
@@ -143,7 +145,7 @@ public final class AutoRebalance implements AutoCloseable {
                 .orElseThrow();
     }
 
-    private static RebalanceMode mode(List<SlotLoadsReply> replies) {
+    private static RebalanceMode mostCautiousMode(List<SlotLoadsReply> replies) {
         var mode = RebalanceMode.ON;
         for (var reply : replies) {
             mode = reply.getModeValue() < mode.getNumber() ? reply.getMode() : mode;
@@ -151,8 +153,8 @@ public final class AutoRebalance implements AutoCloseable {
         return mode;
     }
 
-    private void act(RebalanceMode mode, ClusterMap map, SlotPlan plan, SlotLoads loads) {
-        var wanted = plan.steps().isEmpty() ? "" : text(plan);
+    private void moveOrAdvise(RebalanceMode mode, ClusterMap map, SlotPlan plan, SlotLoads loads) {
+        var wanted = plan.steps().isEmpty() ? "" : describePlan(plan);
         boolean hasChanged = !wanted.isEmpty() && advice.isEmpty();
         advice = wanted;
         if (wanted.isEmpty()) {
@@ -161,11 +163,11 @@ public final class AutoRebalance implements AutoCloseable {
         if (mode == RebalanceMode.ON) {
             move(map, policy.begin(plan, loads.bytes(), clock.nowNs()));
         } else if (hasChanged) {
-            events.notice("The load of the shards differs. cluster-auto-rebalance on would move " + wanted);
+            events.logNotice("The load of the shards differs. cluster-auto-rebalance on would move " + wanted);
         }
     }
 
-    private static String text(SlotPlan plan) {
+    private static String describePlan(SlotPlan plan) {
         return plan.slotsBySourceAndTarget().entrySet().stream()
                 .map(entry -> "%d slots from %s to %s"
                         .formatted(
@@ -181,7 +183,7 @@ public final class AutoRebalance implements AutoCloseable {
         var source = steps.getFirst().source();
         var target = steps.getFirst().target();
         var refusal = move(map, source, target, slots);
-        events.notice("Rebalancing: "
+        events.logNotice("Rebalancing: "
                 + (refusal.isEmpty() ? "" : "cannot move ")
                 + "slots " + SlotRanges.format(SlotRanges.fromBitSet(slots)) + " from " + source.getName() + " to "
                 + target.getName()
@@ -192,10 +194,10 @@ public final class AutoRebalance implements AutoCloseable {
         var request = MoveSlotsRequest.newBuilder()
                 .addAllSlots(SlotRanges.fromBitSet(slots))
                 .setTargetId(target.getMaster())
-                .setRateMax(RATE_MAX)
+                .setRateMax(BYTES_PER_SECOND_MAX)
                 .build();
         try {
-            return channels.slotBalance(node(map, source.getMaster()), ANSWER_MS_MAX)
+            return channels.slotBalanceStub(node(map, source.getMaster()), REPLY_TIMEOUT_MS)
                     .move(request)
                     .getRefusal();
         } catch (StatusRuntimeException unanswered) {

@@ -20,14 +20,14 @@ final class LoadHistory {
     private final double[] processorShares = new double[HashSlot.COUNT];
 
     /// The last report of each node, by node id.
-    private Map<String, Report> last = Map.of();
+    private Map<String, Report> lastReports = Map.of();
 
     private boolean wasQuiet;
 
     /// The part of a master's reply that is about its own slots. Whole replies of 100 masters would take 40 MB.
     ///
-    /// @param own has one value for each of `slots`, or none
-    record Report(List<SlotRange> slots, SlotLoadsReply own) {
+    /// @param ownLoads has one value for each of `slots`, or none
+    record Report(List<SlotRange> slots, SlotLoadsReply ownLoads) {
         static final Report NONE = new Report(List.of(), SlotLoadsReply.getDefaultInstance());
 
         static Report of(ShardEntry shard, SlotLoadsReply reply) {
@@ -58,9 +58,9 @@ final class LoadHistory {
     SlotLoads add(Map<String, Report> reports, boolean isQuiet) {
         var loads = new SlotLoads();
         reports.forEach((master, report) -> {
-            var former = last.getOrDefault(master, Report.NONE);
-            var now = report.own();
-            var before = former.own();
+            var former = lastReports.getOrDefault(master, Report.NONE);
+            var now = report.ownLoads();
+            var before = former.ownLoads();
             long tookUs = now.getMeasuredUs() - before.getMeasuredUs();
             boolean isMeasured = isQuiet
                     && wasQuiet
@@ -79,7 +79,7 @@ final class LoadHistory {
                 loads.set(slot, isKnown ? now.getKeys(i) : 0, isKnown ? now.getBytes(i) : 0, processorShares[slot]);
             }
         });
-        last = Map.copyOf(reports);
+        lastReports = Map.copyOf(reports);
         wasQuiet = isQuiet;
         return loads;
     }

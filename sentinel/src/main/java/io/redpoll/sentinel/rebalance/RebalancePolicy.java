@@ -39,13 +39,13 @@ final class RebalancePolicy {
     private static final long SLOT_COOLDOWN_NS = TimeUnit.HOURS.toNanos(1);
 
     /// When the last move of each slot began. A failed one counts, too: the slot may be larger than its estimate.
-    private final Map<Integer, Long> movedAtNs = new HashMap<>();
+    private final Map<Integer, Long> movedAtNsBySlot = new HashMap<>();
 
     /// Ids of the present shards that have had slots.
-    private final Set<String> used = new HashSet<>();
+    private final Set<String> shardsThatHadSlots = new HashSet<>();
 
     /// Ids of the shards that had no slots at the last check.
-    private Set<String> empty = Set.of();
+    private Set<String> emptyShardIds = Set.of();
 
     private int checkCount;
     private boolean isMoving;
@@ -53,20 +53,20 @@ final class RebalancePolicy {
     /// All moves that are worthwhile. Called periodically.
     ///
     /// @param weights weight of each slot
-    SlotPlan look(List<ShardEntry> shards, long[] weights, long nowNs) {
-        movedAtNs.values().removeIf(atNs -> nowNs - atNs > SLOT_COOLDOWN_NS);
+    SlotPlan planMoves(List<ShardEntry> shards, long[] weights, long nowNs) {
+        movedAtNsBySlot.values().removeIf(atNs -> nowNs - atNs > SLOT_COOLDOWN_NS);
         var coolingDown = new BitSet();
-        movedAtNs.keySet().forEach(coolingDown::set);
-        used.retainAll(shards.stream().map(ShardEntry::getId).collect(Collectors.toSet()));
+        movedAtNsBySlot.keySet().forEach(coolingDown::set);
+        shardsThatHadSlots.retainAll(shards.stream().map(ShardEntry::getId).collect(Collectors.toSet()));
         var candidates = shards.stream().filter(this::mayHaveSlots).toList();
-        empty = shards.stream()
+        emptyShardIds = shards.stream()
                 .filter(shard -> shard.getSlotsCount() == 0)
                 .map(ShardEntry::getId)
                 .collect(Collectors.toSet());
         var plan = SlotPlan.rebalance(candidates, weights, coolingDown);
-        double gain = gain(plan, candidates, weights);
+        double gain = relativeGain(plan, candidates, weights);
         if (gain < (isMoving ? CONTINUE_GAIN_MIN : START_GAIN_MIN)) {
-            forget();
+            reset();
             return new SlotPlan(List.of());
         }
         checkCount++;
@@ -78,14 +78,14 @@ final class RebalancePolicy {
     /// removed. A new shard gets none at the first check.
     private boolean mayHaveSlots(ShardEntry shard) {
         if (shard.getSlotsCount() > 0) {
-            used.add(shard.getId());
+            shardsThatHadSlots.add(shard.getId());
             return true;
         }
-        return !used.contains(shard.getId()) && empty.contains(shard.getId());
+        return !shardsThatHadSlots.contains(shard.getId()) && emptyShardIds.contains(shard.getId());
     }
 
     /// The largest change of a shard's load, as a fraction of the mean load.
-    private static double gain(SlotPlan plan, List<ShardEntry> shards, long[] weights) {
+    private static double relativeGain(SlotPlan plan, List<ShardEntry> shards, long[] weights) {
         double all = 0;
         for (var shard : shards) {
             all += SlotRanges.of(shard.getSlotsList()).stream()
@@ -105,7 +105,7 @@ final class RebalancePolicy {
     ///
     /// @param bytes size of each slot
     /// @param roomBytes how much each master can receive, by node id; no entry if there is no limit
-    static SlotPlan fitting(SlotPlan plan, long[] bytes, Map<String, Long> roomBytes) {
+    static SlotPlan stepsThatFit(SlotPlan plan, long[] bytes, Map<String, Long> roomBytes) {
         var leftBytes = new HashMap<>(roomBytes);
         var steps = new ArrayList<Step>();
         for (var step : plan.steps()) {
@@ -132,14 +132,14 @@ final class RebalancePolicy {
             if (isSame && bytesLeft > 0 && steps.size() < BATCH_SLOTS) {
                 steps.add(step);
                 bytesLeft -= bytes[step.slot()];
-                movedAtNs.put(step.slot(), nowNs);
+                movedAtNsBySlot.put(step.slot(), nowNs);
             }
         }
         return steps;
     }
 
     /// Called when no moves are worthwhile any more, or when they are switched off.
-    void forget() {
+    void reset() {
         checkCount = 0;
         isMoving = false;
     }

@@ -21,10 +21,10 @@ import java.util.regex.Pattern;
 /// The names of all nodes and sentinels are resolved in the background, so no caller waits for DNS. A name keeps its
 /// last address while it cannot be resolved, and is passed on unchanged if it never had one.
 final class AnnouncedHosts implements StateListener, AutoCloseable {
-    private static final Duration REFRESH = Duration.ofSeconds(1);
+    private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(1);
 
     /// A word that is followed by a port.
-    private static final Pattern HOST = Pattern.compile("(?<![^ ])[^ :]+(?=[ :]\\d+(?: |$))");
+    private static final Pattern HOST_PATTERN = Pattern.compile("(?<![^ ])[^ :]+(?=[ :]\\d+(?: |$))");
 
     private final LocalSettings settings;
     private final Map<String, String> addresses = new ConcurrentHashMap<>();
@@ -44,24 +44,25 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
     }
 
     /// Replaces the hosts in the message of an event.
-    String in(String message) {
-        return HOST.matcher(message).replaceAll(host -> Matcher.quoteReplacement(of(host.group())));
+    String replaceHostsIn(String message) {
+        return HOST_PATTERN.matcher(message).replaceAll(host -> Matcher.quoteReplacement(of(host.group())));
     }
 
     @Override
-    public void applied(ControlState before, ControlState after, ControlEntry entry) {
-        follow(after);
+    public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
+        updateState(after);
     }
 
-    synchronized void follow(ControlState next) {
+    synchronized void updateState(ControlState next) {
         state = next;
-        refresh();
+        updateResolvers();
     }
 
     /// Starts and stops resolving names, after the state or the settings have changed. The threads stay while
     /// the setting is off, because clients could switch it faster than they end.
-    synchronized void refresh() {
-        var names = isClosed || (resolvers.isEmpty() && !settings.announcesAddresses()) ? Set.<String>of() : names();
+    synchronized void updateResolvers() {
+        var names =
+                isClosed || (resolvers.isEmpty() && !settings.announcesAddresses()) ? Set.<String>of() : hostNames();
         for (var name : Set.copyOf(resolvers.keySet())) {
             var resolver = names.contains(name) ? null : resolvers.remove(name);
             if (resolver != null) {
@@ -70,10 +71,10 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
         }
         addresses.keySet().retainAll(names);
         names.forEach(name -> resolvers.computeIfAbsent(
-                name, added -> Thread.ofVirtual().name("resolve " + name).start(() -> resolve(name))));
+                name, added -> Thread.ofVirtual().name("resolve " + name).start(() -> resolvePeriodically(name))));
     }
 
-    private Set<String> names() {
+    private Set<String> hostNames() {
         var hosts = new HashSet<String>();
         state.shards().forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
         state.sentinels().forEach(sentinel -> hosts.add(sentinel.getHost()));
@@ -81,13 +82,13 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
         return hosts;
     }
 
-    private void resolve(String name) {
+    private void resolvePeriodically(String name) {
         try {
             while (true) {
                 if (settings.announcesAddresses()) {
                     lookUp(name);
                 }
-                Thread.sleep(REFRESH);
+                Thread.sleep(REFRESH_INTERVAL);
             }
         } catch (InterruptedException end) {
             Thread.currentThread().interrupt();
@@ -108,6 +109,6 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
     @Override
     public synchronized void close() {
         isClosed = true;
-        refresh();
+        updateResolvers();
     }
 }

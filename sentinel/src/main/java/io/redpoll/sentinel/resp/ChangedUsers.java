@@ -13,28 +13,28 @@ import java.util.Map;
 final class ChangedUsers {
     private final Users users;
     private final SentinelRewrite file;
-    private Map<String, List<String>> last;
+    private Map<String, List<String>> lastRulesByUser;
 
     ChangedUsers(Users users, SentinelRewrite file) {
         this.users = users;
         this.file = file;
-        this.last = rules();
+        this.lastRulesByUser = rulesByUser();
     }
 
-    synchronized void record() {
-        var now = rules();
-        var names = new HashSet<>(last.keySet());
+    synchronized void recordChanges() {
+        var now = rulesByUser();
+        var names = new HashSet<>(lastRulesByUser.keySet());
         names.addAll(now.keySet());
         for (var name : names) {
             var rules = now.getOrDefault(name, List.of());
-            if (!rules.equals(last.get(name))) {
-                file.set(List.of("user", name), rules);
+            if (!rules.equals(lastRulesByUser.get(name))) {
+                file.setLine(List.of("user", name), rules);
             }
         }
-        last = now;
+        lastRulesByUser = now;
     }
 
-    private Map<String, List<String>> rules() {
+    private Map<String, List<String>> rulesByUser() {
         var rules = new HashMap<String, List<String>>();
         users.configLines().forEach(line -> rules.put(line.getFirst(), line.subList(1, line.size())));
         return rules;

@@ -16,9 +16,9 @@ final class DeferredWork {
     private static final Logger LOG = Logger.getLogger(DeferredWork.class.getName());
 
     /// The threads that take a request to the leader.
-    private static final int REQUEST_BYTES = 8 << 10;
+    private static final int REQUEST_OVERHEAD_BYTES = 8 << 10;
 
-    private static final int ARGUMENT_BYTES = 64;
+    private static final int ARGUMENT_OVERHEAD_BYTES = 64;
 
     private DeferredWork() {}
 
@@ -35,15 +35,15 @@ final class DeferredWork {
     /// Makes the session wait until the work is done; its further requests are queued. The work must not use the call.
     ///
     /// @throws CommandException if there is too much [BackgroundWork]
-    static void reply(Call call, Work work) {
+    static void runAndReply(Call call, Work work) {
         var task = BackgroundWork.begin(
-                REQUEST_BYTES + (long) ARGUMENT_BYTES * call.count() + 2 * call.argumentBytesFrom(0));
+                REQUEST_OVERHEAD_BYTES + (long) ARGUMENT_OVERHEAD_BYTES * call.count() + 2 * call.argumentBytesFrom(0));
         var session = call.session();
         session.beginWait(() -> {});
         Thread.ofVirtual().name("for client " + session.id()).start(() -> {
             Consumer<RespWriter> reply;
             try {
-                reply = outcome(work);
+                reply = runCatchingErrors(work);
             } catch (Error fatal) {
                 task.end();
                 throw fatal;
@@ -56,7 +56,7 @@ final class DeferredWork {
         });
     }
 
-    private static Consumer<RespWriter> outcome(Work work) {
+    private static Consumer<RespWriter> runCatchingErrors(Work work) {
         try {
             return work.run();
         } catch (CommandException refused) {

@@ -18,14 +18,14 @@ final class Fields {
     }
 
     /// Replaces the hosts in the description of a node or sentinel with what clients get.
-    Fields announced(AnnouncedHosts hosts) {
-        values.computeIfPresent("name", (field, name) -> hosts.in(name));
+    Fields withAnnouncedHosts(AnnouncedHosts hosts) {
+        values.computeIfPresent("name", (field, name) -> hosts.replaceHostsIn(name));
         values.computeIfPresent("ip", (field, host) -> hosts.of(host));
         values.computeIfPresent("master-host", (field, host) -> hosts.of(host));
         return this;
     }
 
-    void reply(RespWriter reply) {
+    void writeTo(RespWriter reply) {
         reply.map(values.size());
         values.forEach((name, value) -> {
             reply.bulk(name);

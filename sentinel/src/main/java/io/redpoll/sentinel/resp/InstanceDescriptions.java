@@ -24,34 +24,34 @@ final class InstanceDescriptions {
         this.plane = plane;
     }
 
-    Fields master(Shard shard) {
+    Fields describeMaster(Shard shard) {
         var node = shard.master();
-        var fields = node(shard, node, shard.name(), "master");
+        var fields = describeNode(shard, node, shard.name(), "master");
         return fields.with("config-epoch", shard.epoch())
                 .with("num-slaves", shard.replicas().size())
-                .with("num-other-sentinels", others())
+                .with("num-other-sentinels", otherSentinelCount())
                 .with("quorum", shard.directives().quorum())
                 .with("failover-timeout", shard.directives().failoverTimeoutMs())
                 .with("parallel-syncs", shard.directives().parallelSyncs())
                 .with("crash-detection", shard.directives().detectsCrashes() ? "yes" : "no");
     }
 
-    private int others() {
+    private int otherSentinelCount() {
         return Math.max(0, plane.group().state().sentinels().size() - 1);
     }
 
     /// The replicas that clients may know of: without those that have `replica-announced no`.
-    List<Fields> replicas(Shard shard) {
+    List<Fields> describeReplicas(Shard shard) {
         return shard.replicas().stream()
-                .filter(node -> !status(node).getUnannounced())
-                .map(node -> replica(shard, node))
+                .filter(node -> !lastStatus(node).getUnannounced())
+                .map(node -> describeReplica(shard, node))
                 .toList();
     }
 
-    private Fields replica(Shard shard, NodeEntry node) {
+    private Fields describeReplica(Shard shard, NodeEntry node) {
         var master = shard.master();
-        var status = status(node);
-        return node(shard, node, node.getHost() + ":" + node.getPort(), "slave")
+        var status = lastStatus(node);
+        return describeNode(shard, node, node.getHost() + ":" + node.getPort(), "slave")
                 .with("master-link-down-time", 0)
                 .with("master-link-status", status.getLinkUp() ? "ok" : "err")
                 .with("master-host", status.getMasterId().isEmpty() ? "?" : master.getHost())
@@ -62,8 +62,8 @@ final class InstanceDescriptions {
     }
 
     /// Writes the age of a node's last heartbeat, and the status from that heartbeat in the format of INFO.
-    void info(Shard shard, NodeEntry node, RespWriter reply) {
-        var status = status(node);
+    void writeCachedInfo(Shard shard, NodeEntry node, RespWriter reply) {
+        var status = lastStatus(node);
         var lines = new StringBuilder("# Replication\r\n");
         if (status.getRole() == Role.MASTER) {
             lines.append("role:master\r\nmaster_repl_offset:")
@@ -76,28 +76,28 @@ final class InstanceDescriptions {
             lines.append("\r\nslave_priority:").append(ReplicaPriority.of(status));
         }
         reply.array(2);
-        reply.integer(plane.health().silence(node).ms());
+        reply.integer(plane.health().silence(node).silentMs());
         reply.bulk(lines.append("\r\n").toString());
     }
 
-    private StatusReply status(NodeEntry node) {
+    private StatusReply lastStatus(NodeEntry node) {
         var observation = plane.health().lastObservation(node);
         return observation == null ? StatusReply.getDefaultInstance() : observation.status();
     }
 
-    private Fields node(Shard shard, NodeEntry node, String name, String role) {
+    private Fields describeNode(Shard shard, NodeEntry node, String name, String role) {
         var silence = plane.health().silence(node);
         var verdict = plane.health().of(node, shard);
         var flags = new StringBuilder();
-        if (verdict.down()) {
+        if (verdict.isDown()) {
             flags.append("s_down,");
         }
         boolean isMaster = role.equals("master");
-        if (verdict.objectivelyDown() && isMaster) {
+        if (verdict.isObjectivelyDown() && isMaster) {
             flags.append("o_down,");
         }
         flags.append(role);
-        if (verdict.down()) {
+        if (verdict.isDown()) {
             flags.append(",disconnected");
         }
         var fields = new Fields()
@@ -106,20 +106,20 @@ final class InstanceDescriptions {
                 .with("port", node.getPort())
                 .with("runid", node.getId())
                 .with("flags", flags.toString());
-        link(fields, silence.ms(), verdict.down() ? silence.ms() : 0);
-        if (verdict.down()) {
+        addLinkFields(fields, silence.silentMs(), verdict.isDown() ? silence.silentMs() : 0);
+        if (verdict.isDown()) {
             fields.with("s-down-time", silence.downMs());
         }
-        if (verdict.objectivelyDown() && isMaster) {
+        if (verdict.isObjectivelyDown() && isMaster) {
             fields.with("o-down-time", silence.downMs());
         }
         return fields.with("down-after-milliseconds", shard.directives().downAfterMs())
-                .with("info-refresh", silence.ms())
-                .with("role-reported", status(node).getRole() == Role.MASTER ? "master" : "slave")
-                .with("role-reported-time", silence.ms());
+                .with("info-refresh", silence.silentMs())
+                .with("role-reported", lastStatus(node).getRole() == Role.MASTER ? "master" : "slave")
+                .with("role-reported-time", silence.silentMs());
     }
 
-    private static void link(Fields fields, long lastReplyMs, long unansweredMs) {
+    private static void addLinkFields(Fields fields, long lastReplyMs, long unansweredMs) {
         fields.with("link-pending-commands", 0)
                 .with("link-refcount", 1)
                 .with("last-ping-sent", unansweredMs)
@@ -136,7 +136,7 @@ final class InstanceDescriptions {
                 .with("port", sentinel.getPort())
                 .with("runid", sentinel.getId())
                 .with("flags", down ? "s_down,sentinel,disconnected" : "sentinel");
-        link(fields, silentMs, down ? silentMs : 0);
+        addLinkFields(fields, silentMs, down ? silentMs : 0);
         if (down) {
             fields.with("s-down-time", silentMs);
         }
@@ -152,36 +152,37 @@ final class InstanceDescriptions {
     record Quorum(boolean isReached, String text) {}
 
     /// Does not block, and so ignores replicas that refuse this sentinel.
-    Quorum quorum(Shard shard) {
-        return quorum(shard, Optional.of(plane.health().refusal(shard.master())).filter(text -> !text.isEmpty()));
+    Quorum checkQuorum(Shard shard) {
+        return checkQuorum(
+                shard, Optional.of(plane.health().refusalReason(shard.master())).filter(text -> !text.isEmpty()));
     }
 
     /// @param refusal why the nodes would not take part in a failover
-    Quorum quorum(Shard shard, Optional<String> refusal) {
-        int usable = usableSentinels(shard);
-        var lacks = new ArrayList<String>();
+    Quorum checkQuorum(Shard shard, Optional<String> refusal) {
+        int usable = usableSentinelCount(shard);
+        var problems = new ArrayList<String>();
         if (usable < shard.directives().quorum()) {
-            lacks.add("Not enough available Sentinels to reach the specified quorum for this master");
+            problems.add("Not enough available Sentinels to reach the specified quorum for this master");
         }
-        if (usable < plane.group().members().size() / 2 + 1
-                || plane.group().leader().isEmpty()
+        if (usable < plane.group().memberAddresses().size() / 2 + 1
+                || plane.group().leaderAddress().isEmpty()
                 || plane.discovery().isOutnumbered()) {
-            lacks.add("Not enough available Sentinels to reach the majority and authorize a failover");
+            problems.add("Not enough available Sentinels to reach the majority and authorize a failover");
         }
         var otherSentinel = plane.discovery().lastWarning();
-        if (!lacks.isEmpty() && !otherSentinel.isEmpty()) {
-            lacks.add(otherSentinel);
+        if (!problems.isEmpty() && !otherSentinel.isEmpty()) {
+            problems.add(otherSentinel);
         }
-        refusal.ifPresent(lacks::add);
+        refusal.ifPresent(problems::add);
         var count = usable + " usable Sentinels. ";
-        return lacks.isEmpty()
+        return problems.isEmpty()
                 ? new Quorum(true, "OK " + count + "Quorum and failover authorization can be reached")
                 : new Quorum(
-                        false, "NOQUORUM " + count + String.join(". ", lacks).replaceAll("[\\r\\n]", " "));
+                        false, "NOQUORUM " + count + String.join(". ", problems).replaceAll("[\\r\\n]", " "));
     }
 
     /// Number of sentinels that answer, including this one.
-    int usableSentinels(Shard shard) {
+    int usableSentinelCount(Shard shard) {
         return (int) plane.group().state().sentinels().stream()
                 .filter(sentinel -> sentinel.getId().equals(plane.id())
                         || !isSilent(shard, plane.health().sentinelSilenceMs(sentinel.getId())))

@@ -35,7 +35,7 @@ final class LocalCommands implements Family {
 
     LocalCommands(SentinelConfig configuration, ScriptQueue scripts, AnnouncedHosts hosts, Events events) {
         this.configuration = configuration;
-        this.settings = configuration.local();
+        this.settings = configuration.localSettings();
         this.scripts = scripts;
         this.hosts = hosts;
         this.events = events;
@@ -57,7 +57,7 @@ final class LocalCommands implements Family {
         if (call.at(2).is("GET")) {
             get(call);
         } else if (call.at(2).is("SET") && call.count() > 4) {
-            set(call);
+            configSet(call);
         } else {
             throw CommandException.error("Only SENTINEL CONFIG GET <param> [<param> <param> ...] / SET <param> <value>"
                     + " [<param> <value> ...] are supported.");
@@ -74,37 +74,37 @@ final class LocalCommands implements Family {
                 }
             }
         }
-        found.reply(call.reply());
+        found.writeTo(call.reply());
     }
 
-    private void set(Call call) {
+    private void configSet(Call call) {
         call.markSecretFrom(4);
         var changes = changes(call);
-        DeferredWork.reply(call, () -> {
-            apply(changes);
+        DeferredWork.runAndReply(call, () -> {
+            applyChanges(changes);
             return RespWriter::ok;
         });
     }
 
-    private void apply(Map<String, String> changes) {
+    private void applyChanges(Map<String, String> changes) {
         var before = settings.parameters();
         try {
             settings.set(changes);
         } catch (ConfigException invalid) {
             throw CommandException.error(invalid.reason());
         }
-        hosts.refresh();
+        hosts.updateResolvers();
         changes.forEach((name, value) -> {
             if (name.matches("announce-(ip|port)")
                     && !value.equals(before.get(name))
                     && !configuration.peers().isEmpty()) {
-                events.notice("The new " + name + " takes effect when this sentinel is restarted");
+                events.logNotice("The new " + name + " takes effect when this sentinel is restarted");
             }
         });
         try {
             configuration.file().write();
         } catch (IOException e) {
-            events.notice(
+            events.logNotice(
                     "The settings of SENTINEL CONFIG SET are lost at the next start: cannot write " + ErrorText.of(e));
         }
     }
@@ -134,7 +134,7 @@ final class LocalCommands implements Family {
 
     /// Replies with OK when the file is on disk.
     void flushconfig(Call call) {
-        DeferredWork.reply(call, () -> {
+        DeferredWork.runAndReply(call, () -> {
             try {
                 configuration.file().write();
             } catch (IOException e) {
@@ -164,9 +164,9 @@ final class LocalCommands implements Family {
             reply.bulk("pid");
             reply.bulk(Long.toString(script.pid()));
             reply.bulk(script.isRunning() ? "run-time" : "run-delay");
-            reply.bulk(Long.toString(script.ms()));
+            reply.bulk(Long.toString(script.runOrWaitMs()));
             reply.bulk("retry-num");
-            reply.bulk(Integer.toString(script.runs()));
+            reply.bulk(Integer.toString(script.runCount()));
         }
     }
 

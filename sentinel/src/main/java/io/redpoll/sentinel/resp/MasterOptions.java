@@ -17,8 +17,8 @@ import java.util.Optional;
 ///
 /// @param settings those for the whole group
 /// @param scripts those for this sentinel; an empty path removes a script
-/// @param renamed the new names of commands, for this sentinel
-record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String, String> renamed) {
+/// @param renamedCommands the new names of commands, for this sentinel
+record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String, String> renamedCommands) {
     /// @throws CommandException if an option is not valid
     static MasterOptions parse(Call call, LocalSettings local) {
         var settings = Settings.newBuilder();
@@ -30,8 +30,7 @@ record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String,
             var setting = MasterSetting.of(option);
             var script = Script.of(option);
             boolean isRename = call.at(next).is("RENAME-COMMAND");
-            boolean isKnown =
-                    setting.isPresent() || script.isPresent() || isRename || MasterSetting.isWithoutEffect(option);
+            boolean isKnown = setting.isPresent() || script.isPresent() || isRename || MasterSetting.isIgnored(option);
             int end = next + (isRename ? 3 : 2);
             if (!isKnown || end > call.count()) {
                 throw CommandException.error("Unknown option or number of arguments for SENTINEL SET '" + option + "'");
@@ -45,7 +44,7 @@ record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String,
                 throw CommandException.error("Invalid argument '" + value + "' for SENTINEL SET '" + option + "'");
             }
             if (script.isPresent()) {
-                scripts.put(script.get(), checked(script.get(), value, local));
+                scripts.put(script.get(), checkedScriptPath(script.get(), value, local));
             }
             if (isRename) {
                 renamed.put(value, call.at(next + 2).toString());
@@ -56,15 +55,15 @@ record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String,
     }
 
     /// Applies the options that belong to this sentinel.
-    void apply(String master, LocalSettings local) {
+    void applyLocalOptions(String master, LocalSettings local) {
         try {
-            local.setForMaster(master, scripts, renamed);
+            local.setForMaster(master, scripts, renamedCommands);
         } catch (ConfigException refused) {
             throw CommandException.error(refused.reason());
         }
     }
 
-    private static String checked(Script kind, String path, LocalSettings local) {
+    private static String checkedScriptPath(Script kind, String path, LocalSettings local) {
         try {
             local.checkScript(kind, path);
             return path;

@@ -19,39 +19,39 @@ import java.util.concurrent.ConcurrentHashMap;
 /// and expect OK from each. So a sentinel remembers which masters it would monitor if it were Redis Sentinel, and
 /// reports an error only if Redis would.
 final class MonitoredNames {
-    private static final String DUPLICATE = "Duplicate master name";
+    private static final String DUPLICATE_NAME_ERROR = "Duplicate master name";
 
     /// How many names are remembered that were removed through other sentinels.
     private static final int REMOVED_NAMES_MAX = 256;
 
     private final ControlGroup group;
-    private final Set<String> own = ConcurrentHashMap.newKeySet();
+    private final Set<String> locallyAddedNames = ConcurrentHashMap.newKeySet();
 
-    /// @param configured the names in the configuration file
-    MonitoredNames(ControlGroup group, List<String> configured) {
+    /// @param configuredNames the names in the configuration file
+    MonitoredNames(ControlGroup group, List<String> configuredNames) {
         this.group = group;
-        own.addAll(configured);
+        locallyAddedNames.addAll(configuredNames);
     }
 
     void monitor(Monitor master, int quorum) throws IOException {
         var name = master.getName();
         var entry = ControlEntry.newBuilder().setMonitor(master);
         var outcome = group.propose(entry);
-        if (outcome.getReason().equals(DUPLICATE) && !own.contains(name)) {
+        if (outcome.getReason().equals(DUPLICATE_NAME_ERROR) && !locallyAddedNames.contains(name)) {
             if (!isMonitored(master)) {
-                group.propose(unmonitor(name));
-                require(group.propose(entry));
+                group.propose(unmonitorEntry(name));
+                requireAccepted(group.propose(entry));
             }
         } else {
-            require(outcome);
+            requireAccepted(outcome);
         }
         var state = group.state();
-        if (own.size() > state.shards().size() + REMOVED_NAMES_MAX) {
-            own.removeIf(other -> state.shard(other).isEmpty());
+        if (locallyAddedNames.size() > state.shards().size() + REMOVED_NAMES_MAX) {
+            locallyAddedNames.removeIf(other -> state.shard(other).isEmpty());
         }
-        own.add(name);
+        locallyAddedNames.add(name);
         var settings = Settings.newBuilder().setQuorum(quorum);
-        require(group.propose(ControlEntry.newBuilder()
+        requireAccepted(group.propose(ControlEntry.newBuilder()
                 .setConfigure(Configure.newBuilder().setName(name).setSettings(settings))));
     }
 
@@ -66,17 +66,17 @@ final class MonitoredNames {
     }
 
     void remove(String name) throws IOException {
-        var outcome = group.propose(unmonitor(name));
-        if (!own.remove(name)) {
-            require(outcome);
+        var outcome = group.propose(unmonitorEntry(name));
+        if (!locallyAddedNames.remove(name)) {
+            requireAccepted(outcome);
         }
     }
 
-    private static ControlEntry.Builder unmonitor(String name) {
+    private static ControlEntry.Builder unmonitorEntry(String name) {
         return ControlEntry.newBuilder().setUnmonitor(Unmonitor.newBuilder().setName(name));
     }
 
-    private static void require(ControlOutcome outcome) {
+    private static void requireAccepted(ControlOutcome outcome) {
         if (!outcome.getAccepted()) {
             throw CommandException.error(outcome.getReason());
         }

@@ -12,29 +12,31 @@ import java.util.function.BooleanSupplier;
 /// can make it send a password to a server of their choice.
 final class OpenAccessWarning implements StateListener {
     private final SentinelConfig config;
-    private final BooleanSupplier isOpen;
+    private final BooleanSupplier allowsAnonymousRemote;
     private final Events events;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /// @param isOpen whether clients on other machines are served without a password, if they can connect
-    OpenAccessWarning(SentinelConfig config, BooleanSupplier isOpen, Events events) {
+    /// @param allowsAnonymousRemote whether clients on other machines are served without a password, if they can
+    ///     connect
+    OpenAccessWarning(SentinelConfig config, BooleanSupplier allowsAnonymousRemote, Events events) {
         this.config = config;
-        this.isOpen = isOpen;
+        this.allowsAnonymousRemote = allowsAnonymousRemote;
         this.events = events;
     }
 
     /// Warns if the configuration or this state has secrets.
-    void check(ControlState state) {
-        boolean hasSecrets = config.newCluster() != null
+    void warnIfExposed(ControlState state) {
+        boolean hasSecrets = config.newClusterSize() != null
                 || config.masters().stream()
                         .anyMatch(master -> !master.settings().getAuthPass().isEmpty())
                 || state.map().getShardsCount() > 0
                 || state.snapshot().getSettingsList().stream()
                         .anyMatch(named -> !named.getCurrent().getAuthPass().isEmpty());
-        if (hasSecrets && isOpen.getAsBoolean() && !listensOnlyLocally() && !hasWarned.getAndSet(true)) {
-            events.warn("WARNING: this sentinel has no password, other machines can reach it, and it holds passwords of"
-                    + " nodes or the map of a cluster. Anyone who connects can take control of the nodes. Set"
-                    + " requirepass on all sentinels, or restrict bind");
+        if (hasSecrets && allowsAnonymousRemote.getAsBoolean() && !listensOnlyLocally() && !hasWarned.getAndSet(true)) {
+            events.logWarning(
+                    "WARNING: this sentinel has no password, other machines can reach it, and it holds passwords of"
+                            + " nodes or the map of a cluster. Anyone who connects can take control of the nodes. Set"
+                            + " requirepass on all sentinels, or restrict bind");
         }
     }
 
@@ -43,7 +45,7 @@ final class OpenAccessWarning implements StateListener {
     }
 
     @Override
-    public void applied(ControlState before, ControlState after, ControlEntry entry) {
-        check(after);
+    public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
+        warnIfExposed(after);
     }
 }

@@ -20,14 +20,14 @@ import java.util.function.Supplier;
 /// Commands for the sentinel as a process: INFO, ROLE, SHUTDOWN.
 final class ProcessCommands implements Family {
     private final Info info;
-    private final Supplier<List<String>> masters;
-    private final Runnable shutdown;
+    private final Supplier<List<String>> masterNames;
+    private final Runnable shutdownAction;
 
-    /// @param masters returns the names of the monitored masters
-    ProcessCommands(Info info, Supplier<List<String>> masters, Runnable shutdown) {
+    /// @param masterNames returns the names of the monitored masters
+    ProcessCommands(Info info, Supplier<List<String>> masterNames, Runnable shutdownAction) {
         this.info = info;
-        this.masters = masters;
-        this.shutdown = shutdown;
+        this.masterNames = masterNames;
+        this.shutdownAction = shutdownAction;
     }
 
     @Override
@@ -52,7 +52,7 @@ final class ProcessCommands implements Family {
 
     /// Replies with `sentinel` and an array of names.
     void role(Call call) {
-        var names = masters.get();
+        var names = masterNames.get();
         call.reply().array(2);
         call.reply().bulk("sentinel");
         call.reply().array(names.size());
@@ -72,6 +72,6 @@ final class ProcessCommands implements Family {
             throw CommandException.NO_SHUTDOWN_IN_PROGRESS;
         }
         call.session().beginWait(() -> {});
-        shutdown.run();
+        shutdownAction.run();
     }
 }

@@ -16,18 +16,18 @@ final class ReportedRoles {
     }
 
     /// The shard as it is, or with the replica that has replaced its master.
-    Shard correct(Shard shard) {
-        return Diagnosis.successor(shard, node -> plane.health().of(node, shard))
-                .filter(successor -> isAccepted(successor, shard))
+    Shard withActualMaster(Shard shard) {
+        return Diagnosis.promotedReplica(shard, node -> plane.health().of(node, shard))
+                .filter(successor -> isConfirmedSuccessor(successor, shard))
                 .map(successor -> withMaster(successor, shard))
                 .orElse(shard);
     }
 
-    private boolean isAccepted(NodeEntry successor, Shard shard) {
+    private boolean isConfirmedSuccessor(NodeEntry successor, Shard shard) {
         var former = plane.health().of(shard.master(), shard);
         var seen = former.observation();
-        if (former.down() || seen == null) {
-            return plane.group().leader().isEmpty(); // a Raft leader may still elect another replica
+        if (former.isDown() || seen == null) {
+            return plane.group().leaderAddress().isEmpty(); // a Raft leader may still elect another replica
         }
         return seen.status().getMasterId().equals(successor.getId());
     }
@@ -36,6 +36,6 @@ final class ReportedRoles {
         var nodes = new ArrayList<>(shard.nodes());
         nodes.remove(master);
         nodes.addFirst(master);
-        return new Shard(shard.plain(), shard.entry(), nodes, shard.directives());
+        return new Shard(shard.isStandalone(), shard.entry(), nodes, shard.directives());
     }
 }

@@ -40,7 +40,7 @@ import java.util.function.Consumer;
 /// are committed. So a change applies to every sentinel, unlike in Redis.
 public final class SentinelCommands implements Family {
     /// The limit for backtracking in one name, because a pattern is compared with all names on the event loop.
-    private static final int REPEATED_BYTES_MAX = 1 << 16;
+    private static final int BACKTRACK_BYTES_MAX = 1 << 16;
 
     /// A reset takes one entry for each master, so that many resets at once could keep the group busy for an hour.
     private static final int RESET_SECONDS_MAX = 30;
@@ -48,15 +48,15 @@ public final class SentinelCommands implements Family {
     private static final Consumer<RespWriter> OK = RespWriter::ok;
 
     private final ControlPlane plane;
-    private final InstanceDescriptions instances;
-    private final LocalSettings local;
+    private final InstanceDescriptions descriptions;
+    private final LocalSettings localSettings;
     private final AnnouncedHosts hosts;
-    private final MonitoredNames names;
-    private final ReportedRoles roles;
+    private final MonitoredNames monitoredNames;
+    private final ReportedRoles reportedRoles;
 
     SentinelCommands(ControlPlane plane, SentinelConfig config, AnnouncedHosts hosts) {
-        this.local = config.local();
-        this.names = new MonitoredNames(
+        this.localSettings = config.localSettings();
+        this.monitoredNames = new MonitoredNames(
                 plane.group(),
                 config.masters().stream()
                         .filter(master -> master.address() != null)
@@ -64,8 +64,8 @@ public final class SentinelCommands implements Family {
                         .toList());
         this.hosts = hosts;
         this.plane = plane;
-        this.instances = new InstanceDescriptions(plane);
-        this.roles = new ReportedRoles(plane);
+        this.descriptions = new InstanceDescriptions(plane);
+        this.reportedRoles = new ReportedRoles(plane);
     }
 
     @Override
@@ -87,8 +87,10 @@ public final class SentinelCommands implements Family {
     void masters(Call call) {
         var shards = state().shards();
         call.reply().array(shards.size());
-        shards.forEach(
-                shard -> instances.master(roles.correct(shard)).announced(hosts).reply(call.reply()));
+        shards.forEach(shard -> descriptions
+                .describeMaster(reportedRoles.withActualMaster(shard))
+                .withAnnouncedHosts(hosts)
+                .writeTo(call.reply()));
     }
 
     final Command primaries = runs("sentinel|primaries", ADMIN)
@@ -103,7 +105,10 @@ public final class SentinelCommands implements Family {
 
     /// Replies with a map.
     void master(Call call) {
-        instances.master(roles.correct(shard(call))).announced(hosts).reply(call.reply());
+        descriptions
+                .describeMaster(reportedRoles.withActualMaster(shard(call)))
+                .withAnnouncedHosts(hosts)
+                .writeTo(call.reply());
     }
 
     final Command primary = runs("sentinel|primary primary-name", ADMIN)
@@ -118,9 +123,9 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of maps.
     void replicas(Call call) {
-        var replicas = instances.replicas(roles.correct(shard(call)));
+        var replicas = descriptions.describeReplicas(reportedRoles.withActualMaster(shard(call)));
         call.reply().array(replicas.size());
-        replicas.forEach(fields -> fields.announced(hosts).reply(call.reply()));
+        replicas.forEach(fields -> fields.withAnnouncedHosts(hosts).writeTo(call.reply()));
     }
 
     final Command slaves = runs("sentinel|slaves master-name", ADMIN)
@@ -140,8 +145,8 @@ public final class SentinelCommands implements Family {
                 .filter(other -> !other.getId().equals(plane.id()))
                 .toList();
         call.reply().array(others.size());
-        others.forEach(
-                other -> instances.sentinel(shard, other).announced(hosts).reply(call.reply()));
+        others.forEach(other ->
+                descriptions.sentinel(shard, other).withAnnouncedHosts(hosts).writeTo(call.reply()));
     }
 
     final Command getMasterAddrByName = runs("sentinel|get-master-addr-by-name master-name", ADMIN)
@@ -156,7 +161,7 @@ public final class SentinelCommands implements Family {
             call.reply().nilArray();
             return;
         }
-        var node = roles.correct(shard.get()).master();
+        var node = reportedRoles.withActualMaster(shard.get()).master();
         call.reply().array(2);
         call.reply().bulk(hosts.of(node.getHost()));
         call.reply().bulk(Integer.toString(node.getPort()));
@@ -181,7 +186,7 @@ public final class SentinelCommands implements Family {
         boolean down = state().shards().stream()
                 .filter(shard ->
                         shard.master().getHost().equals(host) && shard.master().getPort() == port)
-                .anyMatch(shard -> plane.health().of(shard.master(), shard).down());
+                .anyMatch(shard -> plane.health().of(shard.master(), shard).isDown());
         call.reply().array(3);
         call.reply().integer(down ? 1 : 0);
         call.reply().bulk("*");
@@ -211,8 +216,8 @@ public final class SentinelCommands implements Family {
         for (var shard : shards) {
             reply.bulk(shard.name());
             reply.array(1 + shard.replicas().size());
-            instances.info(shard, shard.master(), reply);
-            shard.replicas().forEach(replica -> instances.info(shard, replica, reply));
+            descriptions.writeCachedInfo(shard, shard.master(), reply);
+            shard.replicas().forEach(replica -> descriptions.writeCachedInfo(shard, replica, reply));
         }
     }
 
@@ -224,8 +229,8 @@ public final class SentinelCommands implements Family {
     /// Replies with the number of usable sentinels, or with an error that says why a failover would not work.
     void ckquorum(Call call) {
         var shard = shard(call);
-        DeferredWork.reply(call, () -> {
-            var quorum = instances.quorum(shard, plane.supervisors().refusal(shard));
+        DeferredWork.runAndReply(call, () -> {
+            var quorum = descriptions.checkQuorum(shard, plane.supervisors().failoverRefusal(shard));
             if (!quorum.isReached()) {
                 throw new CommandException(quorum.text());
             }
@@ -248,10 +253,10 @@ public final class SentinelCommands implements Family {
         var request = HandOverRequest.newBuilder()
                 .setNodeId(shard.master().getId())
                 .setGoal(HandOverGoal.TO_GO)
-                .setForce(plane.health().of(shard.master(), shard).down())
+                .setForce(plane.health().of(shard.master(), shard).isDown())
                 .build();
-        DeferredWork.reply(call, () -> {
-            var reply = plane.control().handOver(request);
+        DeferredWork.runAndReply(call, () -> {
+            var reply = plane.controlService().handOver(request);
             if (!reply.getDone()) {
                 throw new CommandException(withErrorCode(reply.getReason()));
             }
@@ -285,8 +290,8 @@ public final class SentinelCommands implements Family {
                 .setHost(call.at(3).toString())
                 .setPort((int) port)
                 .build();
-        DeferredWork.reply(call, () -> {
-            names.monitor(entry, (int) quorum);
+        DeferredWork.runAndReply(call, () -> {
+            monitoredNames.monitor(entry, (int) quorum);
             return OK;
         });
     }
@@ -299,8 +304,8 @@ public final class SentinelCommands implements Family {
     /// Replies with OK when no sentinel monitors the master any more.
     void remove(Call call) {
         var name = call.at(2).toString();
-        DeferredWork.reply(call, () -> {
-            names.remove(name);
+        DeferredWork.runAndReply(call, () -> {
+            monitoredNames.remove(name);
             return OK;
         });
     }
@@ -314,14 +319,15 @@ public final class SentinelCommands implements Family {
     /// Replies with OK when the settings apply on every sentinel. The name `*` means every shard of the cluster.
     void set(Call call) {
         var name = call.at(2).toString();
-        var options = MasterOptions.parse(call, local);
+        var options = MasterOptions.parse(call, localSettings);
         var settings = options.settings();
-        DeferredWork.reply(call, () -> {
+        DeferredWork.runAndReply(call, () -> {
             if (!name.equals(ControlState.EVERY_SHARD) && state().shard(name).isEmpty()) {
                 plane.group().catchUpForClient(); // SENTINEL MONITOR may have gone to another sentinel a moment ago
                 shard(name);
             }
-            options.apply(name, local); // first, because the entry makes the sentinel rewrite its file
+            options.applyLocalOptions(
+                    name, localSettings); // first, because the entry makes the sentinel rewrite its file
             propose(ControlEntry.newBuilder()
                     .setConfigure(Configure.newBuilder().setName(name).setSettings(settings)));
             return OK;
@@ -340,29 +346,29 @@ public final class SentinelCommands implements Family {
     /// the only node that has an acknowledged write.
     void reset(Call call) {
         var shards = state().shards().stream()
-                .filter(Shard::plain)
+                .filter(Shard::isStandalone)
                 .filter(shard ->
-                        Glob.matchAndCountBytes(call.at(2), call.scratch(shard.name()), false, REPEATED_BYTES_MAX) > 0)
+                        Glob.matchAndCountBytes(call.at(2), call.scratch(shard.name()), false, BACKTRACK_BYTES_MAX) > 0)
                 .toList();
         for (var shard : shards) {
             if (shard.strictReplicas() > 0
-                    && plane.health().of(shard.master(), shard).down()) {
+                    && plane.health().of(shard.master(), shard).isDown()) {
                 throw CommandException.error("replication-mode strict: master " + shard.name()
                         + " is down, and without its replicas acknowledged writes could be lost;"
                         + " SENTINEL FAILOVER accepts that");
             }
         }
         var names = shards.stream().map(Shard::name).toList(); // a waiting command keeps no former state
-        DeferredWork.reply(call, () -> {
+        DeferredWork.runAndReply(call, () -> {
             var deadline = Deadline.after(RESET_SECONDS_MAX, TimeUnit.SECONDS);
             if (!names.isEmpty() || state().shards().isEmpty()) {
-                plane.discovery().reset();
+                plane.discovery().removeUnreachableMembers();
             }
             for (var name : names) {
                 if (deadline.isExpired()) {
                     throw CommandException.error("the reset has timed out before master " + name);
                 }
-                var shard = state().shard(name).filter(Shard::plain);
+                var shard = state().shard(name).filter(Shard::isStandalone);
                 if (shard.isPresent()) {
                     forgetReplicas(shard.get());
                 }
@@ -373,9 +379,9 @@ public final class SentinelCommands implements Family {
 
     private void forgetReplicas(Shard shard) throws IOException {
         propose(ControlEntry.newBuilder().setUnlearn(Unlearn.newBuilder().setShard(shard.name())));
-        var voters = shard.voters().subList(1, shard.voters().size()); // without the master
+        var voters = shard.voterIds().subList(1, shard.voterIds().size()); // without the master
         if (shard.strictReplicas() > 0 && !voters.isEmpty()) {
-            var refusal = plane.supervisors().agreements().awaitRemoval(shard.entry(), voters);
+            var refusal = plane.supervisors().voterAgreements().awaitRemoval(shard.entry(), voters);
             if (refusal.isPresent()) {
                 throw CommandException.error(refusal.get());
             }
@@ -399,8 +405,8 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of `host:port`. Redis has no such subcommand.
     void peers(Call call) {
-        var leader = plane.group().leader();
-        List<HostAndPort> members = new ArrayList<>(plane.group().members());
+        var leader = plane.group().leaderAddress();
+        List<HostAndPort> members = new ArrayList<>(plane.group().memberAddresses());
         leader.ifPresent(first -> {
             members.remove(first);
             members.addFirst(first);

@@ -12,19 +12,19 @@ import io.redpoll.sentinel.state.Shard;
 public final class SentinelMetrics implements MultiCollector {
     private final ControlPlane plane;
     private final SentinelRespServer server;
-    private final InstanceDescriptions instances;
+    private final InstanceDescriptions descriptions;
 
     public SentinelMetrics(ControlPlane plane, SentinelRespServer server) {
         this.plane = plane;
         this.server = server;
-        this.instances = new InstanceDescriptions(plane);
+        this.descriptions = new InstanceDescriptions(plane);
     }
 
     @Override
     public MetricSnapshots collect() {
         var scrape = new Scrape();
         var state = plane.group().state();
-        var counts = plane.supervisors().counts();
+        var counts = plane.supervisors().failoverCounts();
         scrape.add(
                 "redpoll_map_version",
                 "The version of the cluster map that this sentinel has.",
@@ -43,36 +43,36 @@ public final class SentinelMetrics implements MultiCollector {
         scrape.add("redis_sentinel_scripts_queue_length", "Scripts that run or wait.", scripts.size());
         scrape.add("redis_sentinel_simulate_failure_flags", "Always 0.", 0);
         for (var shard : state.shards()) {
-            addShard(scrape, shard);
-            addMaster(scrape, shard, state.sentinels().size());
+            addShardMetrics(scrape, shard);
+            addMasterMetrics(scrape, shard, state.sentinels().size());
         }
         return scrape.snapshots();
     }
 
-    private void addShard(Scrape scrape, Shard shard) {
+    private void addShardMetrics(Scrape scrape, Shard shard) {
         var labels = new String[] {"shard", shard.name(), "shard_id", shard.id()};
         var master = shard.master();
         scrape.add(
                 "redpoll_shard_has_master",
                 "Whether the master of a shard answers this sentinel, and leads.",
-                Diagnosis.hasMaster(
+                Diagnosis.hasActiveMaster(
                         shard, plane.health().of(master, shard), plane.health().lastObservation(master)),
                 labels);
         scrape.add(
                 "redpoll_failovers_total",
                 "Failovers by this sentinel after a master had failed.",
-                plane.supervisors().counts().failovers(shard.name()),
+                plane.supervisors().failoverCounts().failovers(shard.name()),
                 labels);
         scrape.add(
                 "redpoll_last_failover_timestamp_seconds",
                 "Time of the last such failover, in seconds since 1970; 0 if there was none since the start.",
-                plane.supervisors().counts().lastFailoverMs(shard.name()) / 1_000,
+                plane.supervisors().failoverCounts().lastFailoverMs(shard.name()) / 1_000,
                 labels);
     }
 
-    private void addMaster(Scrape scrape, Shard shard, int sentinels) {
+    private void addMasterMetrics(Scrape scrape, Shard shard, int sentinelCount) {
         var verdict = plane.health().of(shard.master(), shard);
-        var status = verdict.objectivelyDown() ? "odown" : verdict.down() ? "sdown" : "ok";
+        var status = verdict.isObjectivelyDown() ? "odown" : verdict.isDown() ? "sdown" : "ok";
         var address = shard.master().getHost() + ":" + shard.master().getPort();
         scrape.add(
                 "redis_sentinel_master_status",
@@ -84,7 +84,7 @@ public final class SentinelMetrics implements MultiCollector {
                 address,
                 "master_status",
                 status);
-        var quorum = instances.quorum(shard);
+        var quorum = descriptions.checkQuorum(shard);
         scrape.add(
                 "redis_sentinel_master_ckquorum_status",
                 "Whether enough sentinels answer to replace a master.",
@@ -96,21 +96,21 @@ public final class SentinelMetrics implements MultiCollector {
         var labels = new String[] {"master_name", shard.name(), "master_address", address};
         var directives = shard.directives();
         long usable = shard.replicas().stream()
-                .filter(replica -> !plane.health().of(replica, shard).down())
+                .filter(replica -> !plane.health().of(replica, shard).isDown())
                 .count();
         scrape.add("redis_sentinel_master_slaves", "Replicas.", shard.replicas().size(), labels);
         scrape.add("redis_sentinel_master_ok_slaves", "Replicas that answer.", usable, labels);
-        scrape.add("redis_sentinel_master_sentinels", "Sentinels.", Math.max(1, sentinels), labels);
+        scrape.add("redis_sentinel_master_sentinels", "Sentinels.", Math.max(1, sentinelCount), labels);
         scrape.add(
                 "redis_sentinel_master_ok_sentinels",
                 "Sentinels that answer.",
-                instances.usableSentinels(shard),
+                descriptions.usableSentinelCount(shard),
                 labels);
         scrape.add("redis_sentinel_master_config_epoch", "The epoch of the master.", shard.epoch(), labels);
         scrape.add(
                 "redis_sentinel_master_last_ok_ping_reply_seconds",
                 "Seconds since the master last answered.",
-                plane.health().silence(shard.master()).ms() / 1e3,
+                plane.health().silence(shard.master()).silentMs() / 1e3,
                 labels);
         scrape.add("redis_sentinel_master_setting_ckquorum", "quorum", directives.quorum(), labels);
         scrape.add(

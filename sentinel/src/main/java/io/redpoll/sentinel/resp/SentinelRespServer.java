@@ -53,12 +53,12 @@ import org.jspecify.annotations.Nullable;
 public final class SentinelRespServer implements AutoCloseable {
 
     /// One event loop is enough, because clients send few requests, which are answered from memory.
-    private static final int LOOPS = 1;
+    private static final int EVENT_LOOP_COUNT = 1;
 
     /// Events are compared with all patterns on the threads that check nodes and run failovers.
     private static final int PATTERN_BYTES_MAX = 16 << 10;
 
-    private static final HelloInfo GREETING = new HelloInfo() {
+    private static final HelloInfo HELLO_INFO = new HelloInfo() {
         @Override
         public String mode() {
             return "sentinel";
@@ -73,7 +73,7 @@ public final class SentinelRespServer implements AutoCloseable {
     private final SentinelConfig config;
     private final RespServer server;
     private final Events events;
-    private final Channels channels;
+    private final Channels pubSubChannels;
     private final PeerServer peerServer;
     private final Sessions sessions;
     private final UserAccounts accounts;
@@ -81,17 +81,17 @@ public final class SentinelRespServer implements AutoCloseable {
     private final UserChanges userChanges;
     private final ScriptQueue scripts;
     private final AnnouncedHosts hosts;
-    private final OpenAccessWarning warning;
+    private final OpenAccessWarning openAccessWarning;
 
-    private final Runnable shutdown;
+    private final Runnable shutdownAction;
     private final Info info;
-    private final CommandTable table;
+    private final CommandTable commandTable;
 
     /// Creates the server, which does not listen yet.
     ///
     /// @param peerServer takes over the connections that clients switch with UPGRADE
     /// @param tls the TLS context for clients of `tls-port`
-    /// @param shutdown called by SHUTDOWN; must not block
+    /// @param shutdownAction called by SHUTDOWN; must not block
     /// @throws IOException if the configured users or `rename-command` are not valid
     public SentinelRespServer(
             SentinelConfig config,
@@ -99,60 +99,60 @@ public final class SentinelRespServer implements AutoCloseable {
             PeerServer peerServer,
             TlsContext tls,
             Events events,
-            LoopWatch loops,
-            Runnable shutdown)
+            LoopWatch loopWatch,
+            Runnable shutdownAction)
             throws IOException {
         this.peerServer = peerServer;
         this.config = config;
         this.events = events;
-        this.shutdown = shutdown;
+        this.shutdownAction = shutdownAction;
         var clock = Clock.SYSTEM;
         var directives = config.directives().config();
         accounts = new UserAccounts(directives, config.directives().directory(), clock);
         users = accounts.users();
         var limits = new ConfiguredLimits(directives, KeyspaceDirectives.createLiveConfig(directives), users);
         sessions = new Sessions(limits);
-        channels = new Channels(limits::subscriberBytesMax, PATTERN_BYTES_MAX);
-        userChanges = accounts.changes(sessions, channels, UserChanges.Cluster.NONE);
+        pubSubChannels = new Channels(limits::subscriberBytesMax, PATTERN_BYTES_MAX);
+        userChanges = accounts.changes(sessions, pubSubChannels, UserChanges.Cluster.NONE);
         scripts = new ScriptQueue(config.directives().directory(), ScriptQueue.Timing.DEFAULT, events);
-        hosts = new AnnouncedHosts(config.local());
-        warning = new OpenAccessWarning(
+        hosts = new AnnouncedHosts(config.localSettings());
+        openAccessWarning = new OpenAccessWarning(
                 config, () -> users.defaultUser().needsNoPassword() && !limits.acceptsOnlyLoopback(), events);
         info = new Info(List.of(
                 new ServerSection(
                         clock,
-                        GREETING,
+                        HELLO_INFO,
                         config::mainPort,
                         this::listeners,
                         config.process().supervised(),
                         directives.file()),
                 new ClientsSection(sessions, limits, null, null),
-                new StatsSection(new Counters(), sessions, accounts.aclLog(), channels),
+                new StatsSection(new Counters(), sessions, accounts.aclLog(), pubSubChannels),
                 new CpuSection(),
                 new SentinelSection(plane, scripts, hosts)));
-        table = createTable(
+        commandTable = createTable(
                 new SentinelCommands(plane, config, hosts),
                 () -> plane.group().state().shards().stream().map(Shard::name).toList());
         server = new RespServer(
                 limits,
-                LOOPS,
+                EVENT_LOOP_COUNT,
                 sessions,
                 ReplyGate.OPEN,
                 tls,
-                () -> new SentinelRunner(table, clock, accounts.auditLog()),
-                loops);
-        follow(plane);
+                () -> new SentinelRunner(commandTable, clock, accounts.auditLog()),
+                loopWatch);
+        registerListeners(plane);
     }
 
-    private void follow(ControlPlane plane) {
-        plane.group().listen(hosts);
-        hosts.follow(plane.group().state());
-        plane.group().listen(warning);
-        warning.check(plane.group().state());
-        var eventScripts =
-                new EventScripts(config.local(), scripts, () -> plane.group().leads());
+    private void registerListeners(ControlPlane plane) {
+        plane.group().addListener(hosts);
+        hosts.updateState(plane.group().state());
+        plane.group().addListener(openAccessWarning);
+        openAccessWarning.warnIfExposed(plane.group().state());
+        var eventScripts = new EventScripts(
+                config.localSettings(), scripts, () -> plane.group().isLeader());
         events.subscribe((event, message) -> {
-            var announced = hosts.in(message);
+            var announced = hosts.replaceHostsIn(message);
             publish(event, announced);
             eventScripts.accept(event, announced);
         });
@@ -161,13 +161,14 @@ public final class SentinelRespServer implements AutoCloseable {
     /// Creates the table of all commands, and loads the users, whose rules refer to it.
     private CommandTable createTable(Family sentinelCommands, Supplier<List<String>> masters) throws IOException {
         var commands = CommandTable.of(
-                new ConnectionCommands(users, channels::unsubscribeAll, GREETING),
-                new UpgradeCommands(peerServer, new PeerRights(PeerRights.ServerKind.SENTINEL, users, this::table)),
+                new ConnectionCommands(users, pubSubChannels::unsubscribeAll, HELLO_INFO),
+                new UpgradeCommands(
+                        peerServer, new PeerRights(PeerRights.ServerKind.SENTINEL, users, this::commandTable)),
                 new ClientCommands(sessions, users, 1, () -> false),
-                new AclCommands(users, accounts.aclLog(), userChanges, this::table),
-                new CommandCommands(this::table),
-                new Family.Without(new PubSubCommands(channels, Broadcast.NONE), Set.of("publish", "spublish")),
-                new ProcessCommands(info, masters, shutdown),
+                new AclCommands(users, accounts.aclLog(), userChanges, this::commandTable),
+                new CommandCommands(this::commandTable),
+                new Family.Without(new PubSubCommands(pubSubChannels, Broadcast.NONE), Set.of("publish", "spublish")),
+                new ProcessCommands(info, masters, shutdownAction),
                 new LocalCommands(config, scripts, hosts, events),
                 sentinelCommands);
         var directives = config.directives().config();
@@ -182,14 +183,14 @@ public final class SentinelRespServer implements AutoCloseable {
             var changed = new ChangedUsers(users, config.file());
             users.onChange(() -> {
                 peerServer.enforceChangedRights();
-                changed.record();
+                changed.recordChanges();
             });
         }
         return commands;
     }
 
-    private CommandTable table() {
-        return table;
+    private CommandTable commandTable() {
+        return commandTable;
     }
 
     private List<String> listeners() {
@@ -198,7 +199,7 @@ public final class SentinelRespServer implements AutoCloseable {
 
     private void publish(String event, String message) {
         try (var arena = Arena.ofConfined()) {
-            channels.publish(slice(arena, event), slice(arena, message));
+            pubSubChannels.publish(slice(arena, event), slice(arena, message));
         }
     }
 
@@ -217,7 +218,7 @@ public final class SentinelRespServer implements AutoCloseable {
     }
 
     /// The lines of `INFO everything`.
-    public Stream<String> info() {
+    public Stream<String> infoLines() {
         return info.linesOfAllSections();
     }
 

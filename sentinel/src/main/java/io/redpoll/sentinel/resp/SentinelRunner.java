@@ -43,7 +43,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     private static final int REQUEST_BYTES_MAX = 256 << 10;
 
     /// About 10 ms. A sentinel has no worker threads, so it refuses slower commands.
-    private static final long STEPS_MAX = 100_000;
+    private static final long STEPS_ON_LOOP_MAX = 100_000;
 
     private final CommandFinder finder;
 
@@ -53,7 +53,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     private final Clock clock;
     private final AuditLog audit;
     private final TurnLimit turnLimit = new TurnLimit();
-    private @Nullable Call call;
+    private @Nullable Call reusableCall;
     private long nowMs;
 
     SentinelRunner(CommandTable table, Clock clock, AuditLog audit) {
@@ -87,7 +87,7 @@ final class SentinelRunner implements Runner, DispatchControl {
 
     private void run(Session session, Command command, Requests requests, int request) {
         var reply = session.reply();
-        int mark = reply.size();
+        int replyStart = reply.size();
         session.info().countCommand(command.name);
         var next = begin(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttp(next.at(0), session)) {
@@ -98,23 +98,23 @@ final class SentinelRunner implements Runner, DispatchControl {
             if (refused != null) {
                 throw refused;
             }
-            requireSmall(next);
-            execute(next, mark);
+            requireWithinSizeLimits(next);
+            execute(next, replyStart);
             if (audit.isEnabled() && command.has(Flag.ADMIN)) {
                 audit.logCommand(session, withoutSecrets(next));
             }
         } catch (CommandException error) {
-            reply.truncate(mark);
+            reply.truncate(replyStart);
             reply.error(error.wireBytes());
         } catch (OffloadException tooSlow) {
-            reply.truncate(mark);
+            reply.truncate(replyStart);
             reply.error("ERR this command takes too long for a sentinel");
         }
-        session.applyReplyMode(mark, Admission.repliesByPush(command));
+        session.applyReplyMode(replyStart, Admission.repliesByPush(command));
     }
 
     /// Pub/Sub commands are exempt, because clients subscribe to all their channels at once after a reconnect.
-    private static void requireSmall(Call call) {
+    private static void requireWithinSizeLimits(Call call) {
         var command = call.command();
         if (command.has(Flag.PUBSUB)) {
             return;
@@ -135,8 +135,8 @@ final class SentinelRunner implements Runner, DispatchControl {
         }
     }
 
-    private static void execute(Call call, int mark) {
-        call.session().replyLimit().beginReply(/* isAbortable= */ true, mark);
+    private static void execute(Call call, int replyStart) {
+        call.session().replyLimit().beginReply(/* isAbortable= */ true, replyStart);
         try {
             call.command().handler.run(call);
         } catch (BufferTooLongException tooLong) {
@@ -144,7 +144,7 @@ final class SentinelRunner implements Runner, DispatchControl {
         } catch (TextTooLongException tooLong) {
             throw CommandException.ARGUMENT_TOO_LONG;
         } finally {
-            call.session().replyLimit().endReply(mark);
+            call.session().replyLimit().endReply(replyStart);
             call.memory().release();
         }
     }
@@ -157,10 +157,10 @@ final class SentinelRunner implements Runner, DispatchControl {
     }
 
     private Call begin(Session session, Command command, Requests requests, int request) {
-        var next = call;
+        var next = reusableCall;
         if (next == null) {
             next = new Call(this, () -> nowMs, session, command);
-            call = next;
+            reusableCall = next;
         }
         next.begin(session, command, requests, request);
         return next;
@@ -168,7 +168,7 @@ final class SentinelRunner implements Runner, DispatchControl {
 
     @Override
     public long stepsOnLoopMax() {
-        return STEPS_MAX;
+        return STEPS_ON_LOOP_MAX;
     }
 
     @Override

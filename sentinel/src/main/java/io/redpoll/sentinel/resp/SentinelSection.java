@@ -37,22 +37,22 @@ final class SentinelSection implements InfoSection {
                 .line("sentinel_simulate_failure_flags", 0)
                 .line(
                         "sentinel_group_leader",
-                        plane.group().leader().map(Object::toString).orElse(""))
+                        plane.group().leaderAddress().map(Object::toString).orElse(""))
                 .line("sentinel_group_term", plane.group().term())
                 .line("cluster_map_version", state.map().getVersion());
         int number = 0;
         for (var shard : state.shards()) {
-            to.line("master" + number, master(shard, state.sentinels().size()));
+            to.line("master" + number, masterLine(shard, state.sentinels().size()));
             number++;
         }
     }
 
-    private String master(Shard shard, int sentinels) {
+    private String masterLine(Shard shard, int sentinelCount) {
         var verdict = plane.health().of(shard.master(), shard);
-        var status = verdict.objectivelyDown() ? "odown" : verdict.down() ? "sdown" : "ok";
+        var status = verdict.isObjectivelyDown() ? "odown" : verdict.isDown() ? "sdown" : "ok";
         return "name=" + shard.name() + ",status=" + status + ",address="
                 + hosts.of(shard.master().getHost()) + ":"
                 + shard.master().getPort() + ",slaves=" + shard.replicas().size() + ",sentinels="
-                + Math.max(1, sentinels);
+                + Math.max(1, sentinelCount);
     }
 }

@@ -11,25 +11,26 @@ import java.util.function.BooleanSupplier;
 
 /// Queues the scripts of a master for its events, with the arguments that Redis Sentinel passes.
 ///
-/// @param leads whether this sentinel leads the group, and so runs the failovers
-public record EventScripts(LocalSettings settings, ScriptQueue queue, BooleanSupplier leads)
+/// @param isLeader whether this sentinel leads the group, and so runs the failovers
+public record EventScripts(LocalSettings settings, ScriptQueue queue, BooleanSupplier isLeader)
         implements BiConsumer<String, String> {
     private static final String SWITCH_MASTER = "+switch-master";
 
     /// The events that Redis logs below the level `warning`, for which it runs no script.
-    private static final Set<String> MINOR = Set.of("+slave", "+slave-reconf-sent", "+sentinel");
+    private static final Set<String> MINOR_EVENTS = Set.of("+slave", "+slave-reconf-sent", "+sentinel");
 
     @Override
     public void accept(String event, String message) {
         var words = List.of(message.split(" ", -1));
-        var master = master(event, words);
-        if (master.isEmpty() || MINOR.contains(event)) {
+        var master = masterName(event, words);
+        if (master.isEmpty() || MINOR_EVENTS.contains(event)) {
             return;
         }
-        settings.script(master.get(), Script.NOTIFICATION).ifPresent(path -> queue.add(List.of(path, event, message)));
+        settings.scriptPath(master.get(), Script.NOTIFICATION)
+                .ifPresent(path -> queue.add(List.of(path, event, message)));
         if (event.equals(SWITCH_MASTER)) {
-            settings.script(master.get(), Script.CLIENT_RECONFIG).ifPresent(path -> {
-                var role = leads.getAsBoolean() ? "leader" : "observer";
+            settings.scriptPath(master.get(), Script.CLIENT_RECONFIG).ifPresent(path -> {
+                var role = isLeader.getAsBoolean() ? "leader" : "observer";
                 var arguments = new ArrayList<>(List.of(path, master.get(), role, "start"));
                 arguments.addAll(words.subList(1, words.size()));
                 queue.add(arguments);
@@ -38,7 +39,7 @@ public record EventScripts(LocalSettings settings, ScriptQueue queue, BooleanSup
     }
 
     /// The name of the master that an event is about.
-    private static Optional<String> master(String event, List<String> words) {
+    private static Optional<String> masterName(String event, List<String> words) {
         int index;
         if (event.equals(SWITCH_MASTER)) {
             index = 0;

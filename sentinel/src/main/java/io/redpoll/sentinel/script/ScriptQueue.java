@@ -26,7 +26,7 @@ public final class ScriptQueue implements AutoCloseable {
     private static final int EXIT_NOT_STARTED = 2;
 
     /// Java reports the end by a signal as this number plus that of the signal.
-    private static final int EXIT_SIGNAL = 128;
+    private static final int EXIT_SIGNAL_BASE = 128;
 
     private static final int SIGNAL_MAX = 64;
 
@@ -45,21 +45,21 @@ public final class ScriptQueue implements AutoCloseable {
     /// The time limits for scripts.
     ///
     /// @param runTimeMax after which a script is killed
-    /// @param firstRetry the delay before the second run
-    public record Timing(Duration runTimeMax, Duration firstRetry) {
+    /// @param firstRetryDelay the delay before the second run
+    public record Timing(Duration runTimeMax, Duration firstRetryDelay) {
         public static final Timing DEFAULT = new Timing(Duration.ofSeconds(60), Duration.ofSeconds(30));
     }
 
     /// A script in the queue.
     ///
     /// @param pid 0 unless it is running
-    /// @param ms how long it has been running, or else how long it will still wait
-    /// @param runs how often it was started
-    public record Pending(List<String> arguments, boolean isRunning, long pid, long ms, int runs) {}
+    /// @param runOrWaitMs how long it has been running, or else how long it will still wait
+    /// @param runCount how often it was started
+    public record Pending(List<String> arguments, boolean isRunning, long pid, long runOrWaitMs, int runCount) {}
 
     private static final class Job {
         final List<String> arguments;
-        int runs;
+        int runCount;
         boolean isRunning;
         long pid;
 
@@ -99,7 +99,7 @@ public final class ScriptQueue implements AutoCloseable {
         synchronized (this) {
             isStartQueued = false;
         }
-        startDue();
+        startDueJobs();
     }
 
     public synchronized List<Pending> pending() {
@@ -111,17 +111,17 @@ public final class ScriptQueue implements AutoCloseable {
                         job.pid,
                         TimeUnit.NANOSECONDS.toMillis(
                                 Math.max(0, job.isRunning ? nowNs - job.startNs : job.startNs - nowNs)),
-                        job.runs))
+                        job.runCount))
                 .toList();
     }
 
-    private void startDue() {
-        for (var job = takeDue(); job != null; job = takeDue()) {
+    private void startDueJobs() {
+        for (var job = takeDueJob(); job != null; job = takeDueJob()) {
             start(job);
         }
     }
 
-    private synchronized @Nullable Job takeDue() {
+    private synchronized @Nullable Job takeDueJob() {
         if (jobs.stream().filter(job -> job.isRunning).count() >= RUNNING_MAX) {
             return null;
         }
@@ -130,7 +130,7 @@ public final class ScriptQueue implements AutoCloseable {
             if (!job.isRunning && nowNs - job.startNs >= 0) {
                 job.isRunning = true;
                 job.startNs = nowNs;
-                job.runs++;
+                job.runCount++;
                 return job;
             }
         }
@@ -149,8 +149,8 @@ public final class ScriptQueue implements AutoCloseable {
                     .redirectError(Redirect.INHERIT)
                     .start();
         } catch (IOException e) {
-            events.notice("Cannot run a script: " + e.getMessage());
-            ended(job, EXIT_NOT_STARTED);
+            events.logNotice("Cannot run a script: " + e.getMessage());
+            onJobExit(job, EXIT_NOT_STARTED);
             return;
         }
         synchronized (this) {
@@ -167,27 +167,30 @@ public final class ScriptQueue implements AutoCloseable {
                 .thenRunAsync(
                         () -> {
                             timeout.cancel(false);
-                            ended(job, process.exitValue());
-                            startDue();
+                            onJobExit(job, process.exitValue());
+                            startDueJobs();
                         },
                         timer);
     }
 
-    private void ended(Job job, int exit) {
-        int signal = exit > EXIT_SIGNAL && exit <= EXIT_SIGNAL + SIGNAL_MAX ? exit - EXIT_SIGNAL : 0;
+    private void onJobExit(Job job, int exitCode) {
+        int signal = exitCode > EXIT_SIGNAL_BASE && exitCode <= EXIT_SIGNAL_BASE + SIGNAL_MAX
+                ? exitCode - EXIT_SIGNAL_BASE
+                : 0;
         synchronized (this) {
-            if ((signal != 0 || exit == EXIT_RETRY) && job.runs < RUNS_MAX) {
-                long delayNs = timing.firstRetry().toNanos() << (job.runs - 1);
+            if ((signal != 0 || exitCode == EXIT_RETRY) && job.runCount < RUNS_MAX) {
+                long delayNs = timing.firstRetryDelay().toNanos() << (job.runCount - 1);
                 job.isRunning = false;
                 job.pid = 0;
                 job.startNs = System.nanoTime() + delayNs;
-                var _ = timer.schedule(this::startDue, delayNs, TimeUnit.NANOSECONDS);
+                var _ = timer.schedule(this::startDueJobs, delayNs, TimeUnit.NANOSECONDS);
                 return;
             }
             jobs.remove(job);
         }
-        if (exit != 0) {
-            events.publish("-script-error", job.arguments.getFirst() + " " + signal + " " + (signal == 0 ? exit : 0));
+        if (exitCode != 0) {
+            events.publish(
+                    "-script-error", job.arguments.getFirst() + " " + signal + " " + (signal == 0 ? exitCode : 0));
         }
     }
 

@@ -7,7 +7,7 @@ import java.util.HashSet;
 import java.util.stream.Collectors;
 
 /// The cluster map that the nodes still have after all sentinels have lost their disks.
-record AdoptedMap(ClusterMap kept) {
+record AdoptedMap(ClusterMap mapFromNodes) {
     /// Added to the version, so that the new map replaces all former ones, even if a node that did not answer has a
     /// newer one.
     private static final int VERSIONS_SKIPPED = 1_000;
@@ -19,22 +19,24 @@ record AdoptedMap(ClusterMap kept) {
         if (map.getNodesCount() > 0) {
             throw new ChangeRefusedException("there is a cluster of " + map.getNodesCount() + " nodes already");
         }
-        check();
-        kept.getNodesList().forEach(node -> map.addNodes(node.toBuilder().setFailing(false)));
-        map.setUsers(kept.getUsers());
-        map.addAllShards(kept.getShardsList())
-                .addAllMoves(kept.getMovesList())
-                .addAllTransfers(kept.getTransfersList())
-                .setVersion(kept.getVersion() + VERSIONS_SKIPPED);
+        requireConsistent();
+        mapFromNodes
+                .getNodesList()
+                .forEach(node -> map.addNodes(node.toBuilder().setFailing(false)));
+        map.setUsers(mapFromNodes.getUsers());
+        map.addAllShards(mapFromNodes.getShardsList())
+                .addAllMoves(mapFromNodes.getMovesList())
+                .addAllTransfers(mapFromNodes.getTransfersList())
+                .setVersion(mapFromNodes.getVersion() + VERSIONS_SKIPPED);
     }
 
-    private void check() {
-        var nodes = kept.getNodesList().stream().map(NodeEntry::getId).collect(Collectors.toSet());
+    private void requireConsistent() {
+        var nodes = mapFromNodes.getNodesList().stream().map(NodeEntry::getId).collect(Collectors.toSet());
         var members = new HashSet<String>();
         var names = new HashSet<String>();
         var taken = new BitSet();
-        for (var shard : kept.getShardsList()) {
-            var slots = SlotSets.bits(shard.getSlotsList());
+        for (var shard : mapFromNodes.getShardsList()) {
+            var slots = SlotSets.toCheckedBitSet(shard.getSlotsList());
             boolean isValid = !slots.intersects(taken)
                     && shard.getName().matches("shard-[0-9]{1,9}")
                     && names.add(shard.getName())
@@ -45,7 +47,7 @@ record AdoptedMap(ClusterMap kept) {
             }
             taken.or(slots);
         }
-        if (nodes.isEmpty() || nodes.size() != kept.getNodesCount() || !nodes.equals(members)) {
+        if (nodes.isEmpty() || nodes.size() != mapFromNodes.getNodesCount() || !nodes.equals(members)) {
             throw new ChangeRefusedException("the map's shards do not consist of its nodes");
         }
     }

@@ -20,11 +20,11 @@ final class Contradictions {
         var map = state.getMap();
         var monitored =
                 state.getMonitoredList().stream().map(Monitored::getShard).toList();
-        return repeated(map.getShardsList().stream().flatMap(Contradictions::members))
-                + repeated(map.getShardsList().stream().map(ShardEntry::getName))
-                + invalidTransfers(map)
-                + repeated(state.getSettingsList().stream().map(NamedSettings::getName))
-                + repeated(monitored.stream().map(ShardEntry::getName))
+        return countDuplicates(map.getShardsList().stream().flatMap(Contradictions::memberIds))
+                + countDuplicates(map.getShardsList().stream().map(ShardEntry::getName))
+                + countInvalidTransfers(map)
+                + countDuplicates(state.getSettingsList().stream().map(NamedSettings::getName))
+                + countDuplicates(monitored.stream().map(ShardEntry::getName))
                 + Stream.concat(monitored.stream(), map.getShardsList().stream())
                         .mapToLong(Contradictions::count)
                         .sum();
@@ -33,28 +33,30 @@ final class Contradictions {
     private static long count(ShardEntry shard) {
         var leaving =
                 shard.getLeavingList().stream().map(LeavingVoter::getNodeId).toList();
-        return repeated(members(shard)) + invalidMarks(shard, shard.getJoiningList()) + invalidMarks(shard, leaving);
+        return countDuplicates(memberIds(shard))
+                + countInvalidVoterMarks(shard, shard.getJoiningList())
+                + countInvalidVoterMarks(shard, leaving);
     }
 
     /// Each shard may be the source of one transfer.
-    private static long invalidTransfers(ClusterMap map) {
+    private static long countInvalidTransfers(ClusterMap map) {
         var idle = map.getShardsList().stream().map(ShardEntry::getId).collect(Collectors.toCollection(HashSet::new));
         return map.getTransfersList().stream()
                 .filter(transfer -> !idle.remove(transfer.getSource()))
                 .count();
     }
 
-    private static Stream<String> members(ShardEntry shard) {
+    private static Stream<String> memberIds(ShardEntry shard) {
         return Stream.concat(Stream.of(shard.getMaster()), shard.getReplicasList().stream());
     }
 
-    private static long repeated(Stream<String> ids) {
+    private static long countDuplicates(Stream<String> ids) {
         var seen = new HashSet<String>();
         return ids.filter(id -> !seen.add(id)).count();
     }
 
     /// A list may name each replica once.
-    private static long invalidMarks(ShardEntry shard, List<String> marked) {
+    private static long countInvalidVoterMarks(ShardEntry shard, List<String> marked) {
         var unmarked = new HashSet<>(shard.getReplicasList());
         return marked.stream().filter(id -> !unmarked.remove(id)).count();
     }

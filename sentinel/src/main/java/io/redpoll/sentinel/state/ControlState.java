@@ -29,31 +29,31 @@ public final class ControlState {
     public static final String EVERY_SHARD = "*";
 
     /// Of two names for the same nodes, the one that knows more; otherwise the first.
-    private static final BinaryOperator<Shard> MORE_COMPLETE =
+    private static final BinaryOperator<Shard> MORE_COMPLETE_SHARD =
             BinaryOperator.maxBy(Comparator.comparingLong(Shard::epoch)
                     .thenComparingInt(Shard::strictReplicas)
                     .thenComparingInt(shard -> shard.nodes().size()));
 
     private final ControlSnapshot snapshot;
     private final List<Shard> shards;
-    private final Map<String, NodeEntry> nodeOfId;
-    private final Map<String, Shard> shardOfName;
-    private final Map<String, Settings> settingsOfName = new HashMap<>();
-    private final Map<String, Shard> monitoredOfNode = new HashMap<>();
+    private final Map<String, NodeEntry> nodesById;
+    private final Map<String, Shard> shardsByName;
+    private final Map<String, Settings> settingsByName = new HashMap<>();
+    private final Map<String, Shard> monitoredShardsByNodeId = new HashMap<>();
     private final Set<String> hosts = new HashSet<>();
 
     public ControlState(ControlSnapshot snapshot) {
         this.snapshot = snapshot;
-        this.nodeOfId = byId(snapshot.getMap().getNodesList());
-        snapshot.getSettingsList().forEach(named -> settingsOfName.put(named.getName(), named.getCurrent()));
-        this.shards = shardsOf(snapshot, nodeOfId, settingsOfName);
-        this.shardOfName = HashMap.newHashMap(shards.size());
-        shards.forEach(shard -> shardOfName.putIfAbsent(shard.name(), shard));
+        this.nodesById = indexById(snapshot.getMap().getNodesList());
+        snapshot.getSettingsList().forEach(named -> settingsByName.put(named.getName(), named.getCurrent()));
+        this.shards = shardsOf(snapshot, nodesById, settingsByName);
+        this.shardsByName = HashMap.newHashMap(shards.size());
+        shards.forEach(shard -> shardsByName.putIfAbsent(shard.name(), shard));
         shards.forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
         for (var shard : shards.subList(0, snapshot.getMonitoredCount())) {
-            shard.nodes().forEach(node -> monitoredOfNode.merge(node.getId(), shard, MORE_COMPLETE));
+            shard.nodes().forEach(node -> monitoredShardsByNodeId.merge(node.getId(), shard, MORE_COMPLETE_SHARD));
         }
-        monitoredOfNode.remove("");
+        monitoredShardsByNodeId.remove("");
         snapshot.getMap().getSentinelsList().forEach(sentinel -> hosts.add(sentinel.getHost()));
     }
 
@@ -72,14 +72,14 @@ public final class ControlState {
             return new Applied(
                     next, ControlOutcome.newBuilder().setAccepted(true).build());
         } catch (ChangeRefusedException refusal) {
-            return refused(refusal.reason());
+            return refusedResult(refusal.reason());
         } catch (RuntimeException contradiction) {
             // The entry stays in the log, so an exception would stop every member, and again after each restart.
-            return refused("the change does not fit the state: " + contradiction);
+            return refusedResult("the change does not fit the state: " + contradiction);
         }
     }
 
-    private Applied refused(String reason) {
+    private Applied refusedResult(String reason) {
         return new Applied(this, ControlOutcome.newBuilder().setReason(reason).build());
     }
 
@@ -87,14 +87,14 @@ public final class ControlState {
     ///
     /// @throws UnknownChangeException if only a newer version can
     public static void requireKnown(ControlEntry entry) {
-        KnownChanges.require(entry);
+        KnownChanges.requireKnownFields(entry);
     }
 
     /// Checks that this version can load a snapshot.
     ///
     /// @throws RuntimeException if only a newer version can, or if the snapshot contradicts itself
     public static void requireUsable(ControlSnapshot snapshot) {
-        KnownChanges.require(snapshot);
+        KnownChanges.requireKnownFields(snapshot);
         var _ = new ControlState(snapshot);
     }
 
@@ -130,14 +130,14 @@ public final class ControlState {
         return snapshot.getMonitoredList().stream()
                 .filter(own -> {
                     var other = byName.get(own.getShard().getName());
-                    return other != null && StateMerge.isSame(own, other);
+                    return other != null && StateMerge.isSameMaster(own, other);
                 })
                 .findFirst();
     }
 
     /// The entries that add the monitored masters and the settings to another state.
     public List<ControlEntry> mergeEntries() {
-        return new StateMerge(snapshot).entries();
+        return new StateMerge(snapshot).toMergeEntries();
     }
 
     public List<SentinelEntry> sentinels() {
@@ -156,17 +156,17 @@ public final class ControlState {
 
     /// The settings with this name; the defaults if there are none.
     public Settings settings(String name) {
-        return settingsOfName.getOrDefault(name, Settings.getDefaultInstance());
+        return settingsByName.getOrDefault(name, Settings.getDefaultInstance());
     }
 
     /// The shard with this name.
     public Optional<Shard> shard(String name) {
-        return Optional.ofNullable(shardOfName.get(name));
+        return Optional.ofNullable(shardsByName.get(name));
     }
 
     /// The node of the cluster with this id.
     public Optional<NodeEntry> node(String id) {
-        return Optional.ofNullable(nodeOfId.get(id));
+        return Optional.ofNullable(nodesById.get(id));
     }
 
     /// The shard that decides about a node, which may be monitored under several names.
@@ -175,7 +175,7 @@ public final class ControlState {
                 .filter(shard -> shard.master().getId().equals(nodeId))
                 .findFirst()
                 .map(shard -> aliasTarget(shard).orElse(shard))
-                .or(() -> Optional.ofNullable(monitoredOfNode.get(nodeId)))
+                .or(() -> Optional.ofNullable(monitoredShardsByNodeId.get(nodeId)))
                 .or(() -> shards.stream()
                         .filter(shard -> shard.node(nodeId).isPresent())
                         .findFirst());
@@ -183,22 +183,22 @@ public final class ControlState {
 
     /// The shard that runs the elections for a monitored master; empty unless the given one is only an alias of it.
     public Optional<Shard> aliasTarget(Shard shard) {
-        return Optional.ofNullable(monitoredOfNode.get(shard.master().getId()))
-                .filter(target -> shard.plain() && !target.name().equals(shard.name()))
+        return Optional.ofNullable(monitoredShardsByNodeId.get(shard.master().getId()))
+                .filter(target -> shard.isStandalone() && !target.name().equals(shard.name()))
                 .filter(target -> hasCurrentEntryOfMaster(target, shard));
     }
 
     /// A shard may still list a node that has moved to another address or master.
     private static boolean hasCurrentEntryOfMaster(Shard target, Shard alias) {
         var master = alias.master();
-        return !alias.isUnrelated(target.entry().getReportedId())
+        return !alias.isUnrelatedShardId(target.entry().getReportedId())
                 && target.node(master.getId())
                         .filter(node -> MonitoredChange.sameAddress(node, master))
                         .isPresent();
     }
 
     /// Whether neither a shard nor any settings have this name.
-    public boolean isUnknown(String name) {
+    public boolean isUnknownName(String name) {
         return !name.equals(EVERY_SHARD)
                 && shard(name).isEmpty()
                 && settings(name).equals(Settings.getDefaultInstance());
@@ -217,7 +217,10 @@ public final class ControlState {
                         .build();
             }
             shards.add(shard(
-                    true, monitored.getShard(), byId(monitored.getNodesList()), Directives.of(own, true, sentinels)));
+                    true,
+                    monitored.getShard(),
+                    indexById(monitored.getNodesList()),
+                    Directives.of(own, true, sentinels)));
         }
         var byTimeout = new HashMap<Integer, Directives>();
         for (var entry : snapshot.getMap().getShardsList()) {
@@ -225,30 +228,32 @@ public final class ControlState {
                     .getNodeTimeoutMs();
             var own = settings.get(entry.getName());
             var directives = own == null
-                    ? byTimeout.computeIfAbsent(timeoutMs, _ -> ofClusterShard(timeoutMs, everyShard, sentinels))
-                    : ofClusterShard(
+                    ? byTimeout.computeIfAbsent(
+                            timeoutMs, _ -> clusterShardDirectives(timeoutMs, everyShard, sentinels))
+                    : clusterShardDirectives(
                             timeoutMs, everyShard.toBuilder().mergeFrom(own).build(), sentinels);
             shards.add(shard(false, entry, nodes, directives));
         }
         return List.copyOf(shards);
     }
 
-    private static Directives ofClusterShard(int nodeTimeoutMs, Settings settings, int sentinels) {
+    private static Directives clusterShardDirectives(int nodeTimeoutMs, Settings settings, int sentinelCount) {
         var merged = Settings.newBuilder().setDownAfterMs(nodeTimeoutMs).mergeFrom(settings);
-        return Directives.of(merged.build(), false, sentinels);
+        return Directives.of(merged.build(), false, sentinelCount);
     }
 
-    private static Shard shard(boolean plain, ShardEntry entry, Map<String, NodeEntry> nodes, Directives directives) {
+    private static Shard shard(
+            boolean isStandalone, ShardEntry entry, Map<String, NodeEntry> nodes, Directives directives) {
         var members = new NodeEntry[1 + entry.getReplicasCount()];
         for (int i = 0; i < members.length; i++) {
             var id = i == 0 ? entry.getMaster() : entry.getReplicas(i - 1);
             members[i] = nodes.getOrDefault(id, NodeEntry.getDefaultInstance());
         }
         var withoutSlots = entry.toBuilder().clearSlots().clearMovedAway().build();
-        return new Shard(plain, withoutSlots, List.of(members), directives);
+        return new Shard(isStandalone, withoutSlots, List.of(members), directives);
     }
 
-    private static Map<String, NodeEntry> byId(List<NodeEntry> nodes) {
+    private static Map<String, NodeEntry> indexById(List<NodeEntry> nodes) {
         var byId = HashMap.<String, NodeEntry>newHashMap(nodes.size());
         nodes.forEach(node -> byId.put(node.getId(), node));
         return byId;

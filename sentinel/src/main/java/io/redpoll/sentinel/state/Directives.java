@@ -15,24 +15,24 @@ public record Directives(
         String authPass,
         boolean detectsCrashes) {
     /// Redis's defaults: a timeout of half a minute, and three minutes for a failover.
-    private static final Directives PLAIN = new Directives(0, 30_000, 180_000, 1, "", "", true);
+    private static final Directives STANDALONE_DEFAULTS = new Directives(0, 30_000, 180_000, 1, "", "", true);
 
     /// The first timeout is the default of `cluster-node-timeout`.
-    private static final Directives CLUSTER = new Directives(0, 2_000, 60_000, 1, "", "", true);
+    private static final Directives CLUSTER_DEFAULTS = new Directives(0, 2_000, 60_000, 1, "", "", true);
 
-    static Directives of(Settings settings, boolean plain, int sentinels) {
-        var defaults = plain ? PLAIN : CLUSTER;
+    static Directives of(Settings settings, boolean isStandalone, int sentinelCount) {
+        var defaults = isStandalone ? STANDALONE_DEFAULTS : CLUSTER_DEFAULTS;
         return new Directives(
-                settings.getQuorum() > 0 ? settings.getQuorum() : sentinels / 2 + 1,
-                or(settings.getDownAfterMs(), defaults.downAfterMs),
-                or(settings.getFailoverTimeoutMs(), defaults.failoverTimeoutMs),
-                or(settings.getParallelSyncs(), defaults.parallelSyncs),
+                settings.getQuorum() > 0 ? settings.getQuorum() : sentinelCount / 2 + 1,
+                positiveOr(settings.getDownAfterMs(), defaults.downAfterMs),
+                positiveOr(settings.getFailoverTimeoutMs(), defaults.failoverTimeoutMs),
+                positiveOr(settings.getParallelSyncs(), defaults.parallelSyncs),
                 settings.getAuthUser(),
                 settings.getAuthPass(),
                 settings.getCrashDetection() != Settings.Choice.NO);
     }
 
-    private static int or(int value, int otherwise) {
+    private static int positiveOr(int value, int otherwise) {
         return value > 0 ? value : otherwise;
     }
 }

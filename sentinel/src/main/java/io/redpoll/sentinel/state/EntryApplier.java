@@ -41,7 +41,7 @@ import java.util.stream.Stream;
 
 /// Applies one entry to one snapshot. Everything here is deterministic; see [ControlState].
 final class EntryApplier {
-    private static final String NOT_EMPTY = "To set a master the node must be empty and without assigned slots.";
+    private static final String NOT_EMPTY_ERROR = "To set a master the node must be empty and without assigned slots.";
 
     private final ControlSnapshot before;
 
@@ -49,45 +49,45 @@ final class EntryApplier {
     private final ClusterMap.Builder map;
 
     private final ControlSnapshot.Builder state;
-    private final ReplacedNodes replaced;
-    private final MonitoredChange masters;
+    private final ReplacedNodes replacedNodes;
+    private final MonitoredChange monitoredChange;
 
     EntryApplier(ControlSnapshot before) {
         this.before = before;
         this.state = before.toBuilder();
         this.map = before.getMap().toBuilder();
-        this.replaced = new ReplacedNodes(state, map);
-        this.masters = new MonitoredChange(state);
+        this.replacedNodes = new ReplacedNodes(state, map);
+        this.monitoredChange = new MonitoredChange(state);
     }
 
     /// @throws ChangeRefusedException if the state does not allow it
     ControlSnapshot apply(ControlEntry entry) {
         switch (entry.getChangeCase()) {
             case PROPOSAL -> propose(entry.getProposal());
-            case APPOINT -> appoint(entry.getAppoint());
-            case MARK -> mark(entry.getMark());
-            case LOCATE -> locate(entry.getLocate());
+            case APPOINT -> appointMaster(entry.getAppoint());
+            case MARK -> setFailingFlags(entry.getMark());
+            case LOCATE -> updateNodeAddress(entry.getLocate());
             case MONITOR ->
-                masters.monitor(
+                monitoredChange.monitor(
                         entry.getMonitor(),
                         indexOfShard(entry.getMonitor().getName()).isPresent());
-            case UNMONITOR -> masters.unmonitor(entry.getUnmonitor().getName());
+            case UNMONITOR -> monitoredChange.unmonitor(entry.getUnmonitor().getName());
             case CONFIGURE -> new SettingsChange(state).apply(entry.getConfigure());
-            case LEARN -> masters.learn(entry.getLearn());
-            case UNLEARN -> masters.unlearn(entry.getUnlearn().getShard());
-            case JOIN -> join(entry.getJoin());
-            case PART -> part(entry.getPart());
+            case LEARN -> monitoredChange.addOrUpdateNode(entry.getLearn());
+            case UNLEARN -> monitoredChange.forgetReplicas(entry.getUnlearn().getShard());
+            case JOIN -> addSentinel(entry.getJoin());
+            case PART -> removeSentinel(entry.getPart());
             case INSTALLED -> {
                 checkInstalled(entry.getInstalled());
                 return before;
             }
-            case ADMIT -> admit(entry.getAdmit());
-            case STRICT -> setStrict(entry.getStrict());
-            case IDENTIFY -> masters.identify(entry.getIdentify());
-            case KEEP -> masters.keepData(entry.getKeep());
+            case ADMIT -> admitNode(entry.getAdmit());
+            case STRICT -> confirmStrictVoters(entry.getStrict());
+            case IDENTIFY -> monitoredChange.setReportedShardId(entry.getIdentify());
+            case KEEP -> monitoredChange.setKeptEpoch(entry.getKeep());
             case CANCEL_REMOVAL -> cancelRemoval(entry.getCancelRemoval());
             case MERGE -> {
-                return new StateMerge(before).with(entry.getMerge());
+                return new StateMerge(before).mergeWith(entry.getMerge());
             }
             case CHANGE_NOT_SET -> throw new ChangeRefusedException("an entry without a change");
         }
@@ -144,11 +144,11 @@ final class EntryApplier {
 
     private void propose(Proposal proposal) {
         switch (proposal.getChangeCase()) {
-            case CREATE -> create(proposal.getCreate());
-            case MEET -> meet(proposal.getMeet());
-            case ASSIGN -> assign(proposal.getAssign());
+            case CREATE -> createCluster(proposal.getCreate());
+            case MEET -> meetNode(proposal.getMeet());
+            case ASSIGN -> assignSlots(proposal.getAssign());
             case REPLICATE -> replicate(proposal.getReplicate());
-            case FORGET -> forget(proposal.getForget().getNodeId());
+            case FORGET -> forgetNode(proposal.getForget().getNodeId());
             case USERS -> changeUsers(proposal.getUsers());
             case SET_SLOT -> new SlotChange(map).apply(proposal.getSetSlot());
             case TRANSFER -> new SlotTransferChange(map).apply(proposal.getTransfer());
@@ -173,7 +173,7 @@ final class EntryApplier {
         }
     }
 
-    private void create(CreateCluster create) {
+    private void createCluster(CreateCluster create) {
         if (map.getNodesCount() > 0) {
             throw new ChangeRefusedException("there is a cluster of " + map.getNodesCount() + " nodes already");
         }
@@ -182,7 +182,7 @@ final class EntryApplier {
         }
         var taken = new BitSet();
         for (var shard : create.getShardsList()) {
-            var slots = SlotSets.bits(shard.getSlotsList());
+            var slots = SlotSets.toCheckedBitSet(shard.getSlotsList());
             if (taken.intersects(slots)) {
                 slots.and(taken);
                 throw new ChangeRefusedException("Slot " + slots.nextSetBit(0) + " specified multiple times");
@@ -197,10 +197,10 @@ final class EntryApplier {
         }
     }
 
-    private void meet(AddNode add) {
+    private void meetNode(AddNode add) {
         var node = add.getNode();
         if (indexOfNode(node.getId()) >= 0) {
-            locate(Locate.newBuilder().setNode(node).build());
+            updateNodeAddress(Locate.newBuilder().setNode(node).build());
             return;
         }
         boolean mayReturn = !add.hasShard() && !add.getFormerShardId().isEmpty();
@@ -213,16 +213,16 @@ final class EntryApplier {
         }
         var shard = newShard(node);
         if (add.hasShard()) {
-            var slots = SlotSets.bits(add.getShard().getSlotsList());
-            requireFree(slots);
+            var slots = SlotSets.toCheckedBitSet(add.getShard().getSlotsList());
+            requireFreeSlots(slots);
             shard.setId(requireId(add.getShard().getId())).addAllSlots(SlotRanges.fromBitSet(slots));
         }
         map.addShards(shard);
     }
 
-    private void requireFree(BitSet slots) {
+    private void requireFreeSlots(BitSet slots) {
         for (var shard : map.getShardsList()) {
-            var busy = SlotSets.bits(shard.getSlotsList());
+            var busy = SlotSets.toCheckedBitSet(shard.getSlotsList());
             busy.and(slots);
             if (!busy.isEmpty()) {
                 throw new ChangeRefusedException("Slot " + busy.nextSetBit(0) + " is already busy");
@@ -235,7 +235,7 @@ final class EntryApplier {
         addNode(master);
         int number = 1
                 + map.getShardsList().stream()
-                        .mapToInt(shard -> numberOf(shard.getName()))
+                        .mapToInt(shard -> shardNumber(shard.getName()))
                         .max()
                         .orElse(0);
         var monitored = state.getMonitoredList().stream()
@@ -245,7 +245,7 @@ final class EntryApplier {
             number++;
         }
         return ShardEntry.newBuilder()
-                .setId(idFrom(master.getId() + ":" + number + ":" + map.getVersion()))
+                .setId(shardIdFromSeed(master.getId() + ":" + number + ":" + map.getVersion()))
                 .setName("shard-" + number)
                 .setMaster(master.getId());
     }
@@ -272,8 +272,8 @@ final class EntryApplier {
         }
     }
 
-    private void admit(NodeEntry node) {
-        if (!replaced.admit(node)) {
+    private void admitNode(NodeEntry node) {
+        if (!replacedNodes.tryAdmit(node)) {
             joinNamedShard(node);
         }
     }
@@ -298,10 +298,10 @@ final class EntryApplier {
         map.addShards(newShard(node));
     }
 
-    private void assign(AssignSlots assign) {
-        int index = shardWithMaster(assign.getNodeId());
-        var slots = SlotSets.bits(assign.getSlotsList());
-        var own = SlotSets.bits(map.getShards(index).getSlotsList());
+    private void assignSlots(AssignSlots assign) {
+        int index = shardIndexOfMaster(assign.getNodeId());
+        var slots = SlotSets.toCheckedBitSet(assign.getSlotsList());
+        var own = SlotSets.toCheckedBitSet(map.getShards(index).getSlotsList());
         if (assign.getRemove()) {
             var missing = (BitSet) slots.clone();
             missing.andNot(own);
@@ -310,7 +310,7 @@ final class EntryApplier {
             }
             own.andNot(slots);
         } else {
-            requireFree(slots);
+            requireFreeSlots(slots);
             own.or(slots);
         }
         setSlots(index, SlotRanges.fromBitSet(own));
@@ -325,23 +325,23 @@ final class EntryApplier {
         if (node.equals(replicate.getMasterId())) {
             throw new ChangeRefusedException("Can't replicate myself");
         }
-        var target = map.getShardsBuilder(shardWithMaster(replicate.getMasterId()));
+        var target = map.getShardsBuilder(shardIndexOfMaster(replicate.getMasterId()));
         if (target.getReplicasList().contains(node)) {
-            new VoterChange(target).cancel(List.of(node));
+            new VoterChange(target).cancelRemoval(List.of(node));
         } else if (requestRemoval(node, target.getId())) {
             // A master that is receiving slots may have got a key since it checked that it is empty.
             if (shardWithDataOf(node)
                     .filter(own -> own.getMaster().equals(node))
                     .isPresent()) {
-                throw new ChangeRefusedException(NOT_EMPTY);
+                throw new ChangeRefusedException(NOT_EMPTY_ERROR);
             }
-            leaveShard(node, NOT_EMPTY);
-            map.getShardsBuilder(shardWithMaster(replicate.getMasterId())).addReplicas(node);
+            leaveShard(node, NOT_EMPTY_ERROR);
+            map.getShardsBuilder(shardIndexOfMaster(replicate.getMasterId())).addReplicas(node);
         }
     }
 
-    private void forget(String node) {
-        replaced.forget(node);
+    private void forgetNode(String node) {
+        replacedNodes.forget(node);
         if (!requestRemoval(node, "")) {
             return;
         }
@@ -393,15 +393,15 @@ final class EntryApplier {
     }
 
     private boolean isDown(String node) {
-        return map.getNodes(requireNode(node)).getFailing();
+        return map.getNodes(requireNodeIndex(node)).getFailing();
     }
 
     private void cancelRemoval(CancelRemoval cancel) {
         var shard = requireShard(cancel.getShard());
-        if (!new VoterChange(shard).hasAnyOf(cancel.getNodeIdsList())) {
+        if (!new VoterChange(shard).hasAnyNodeOf(cancel.getNodeIdsList())) {
             throw new ChangeRefusedException("the nodes have left " + shard.getName());
         }
-        new VoterChange(shard).cancel(cancel.getNodeIdsList());
+        new VoterChange(shard).cancelRemoval(cancel.getNodeIdsList());
     }
 
     /// If the node is a master, replaces it in the map by one of its running replicas. The following election decides
@@ -411,7 +411,7 @@ final class EntryApplier {
             var successor =
                     shard.getReplicasList().stream().filter(id -> !isDown(id)).findFirst();
             if (shard.getMaster().equals(node) && successor.isPresent()) {
-                var left = without(shard.build(), successor.get());
+                var left = replicasWithout(shard.build(), successor.get());
                 shard.setMaster(successor.get())
                         .clearReplicas()
                         .addAllReplicas(left)
@@ -422,28 +422,28 @@ final class EntryApplier {
     }
 
     /// Removes a node from its shard, and the shard from the map if it was the last node.
-    private void leaveShard(String node, String otherwise) {
-        requireNode(node);
+    private void leaveShard(String node, String refusalIfInUse) {
+        requireNodeIndex(node);
         for (int i = 0; i < map.getShardsCount(); i++) {
             var shard = map.getShards(i);
             if (shard.getMaster().equals(node)) {
                 if (shard.getSlotsCount() > 0 || shard.getReplicasCount() > 0) {
-                    throw new ChangeRefusedException(otherwise);
+                    throw new ChangeRefusedException(refusalIfInUse);
                 }
                 map.removeShards(i);
                 return;
             }
             if (shard.getReplicasList().contains(node)) {
-                map.setShards(i, shard.toBuilder().clearReplicas().addAllReplicas(without(shard, node)));
+                map.setShards(i, shard.toBuilder().clearReplicas().addAllReplicas(replicasWithout(shard, node)));
                 return;
             }
         }
     }
 
-    private void appoint(Appoint appoint) {
-        int monitored = masters.indexOf(appoint.getShard());
+    private void appointMaster(Appoint appoint) {
+        int monitored = monitoredChange.indexOf(appoint.getShard());
         if (monitored >= 0) {
-            var shard = appointed(state.getMonitored(monitored).getShard(), appoint);
+            var shard = withAppointedMaster(state.getMonitored(monitored).getShard(), appoint);
             state.setMonitored(
                     monitored, state.getMonitored(monitored).toBuilder().setShard(shard));
             return;
@@ -451,20 +451,20 @@ final class EntryApplier {
         int index = indexOfShard(appoint.getShard())
                 .orElseThrow(() -> new ChangeRefusedException("no shard is called " + appoint.getShard()));
         String formerMaster = map.getShards(index).getMaster();
-        map.setShards(index, appointed(map.getShards(index), appoint));
+        map.setShards(index, withAppointedMaster(map.getShards(index), appoint));
         if (!formerMaster.equals(appoint.getMaster())) {
-            replaced.removeIfReplaced(formerMaster);
+            replacedNodes.removeIfReplaced(formerMaster);
         }
     }
 
-    private void setStrict(StrictReplicas strict) {
+    private void confirmStrictVoters(StrictReplicas strict) {
         var voters = new VoterChange(requireShard(strict.getShard()));
-        int monitored = masters.indexOf(strict.getShard());
+        int monitored = monitoredChange.indexOf(strict.getShard());
         for (var left : voters.confirm(strict)) {
             if (monitored >= 0) {
                 MonitoredChange.removeReplica(state.getMonitoredBuilder(monitored), left.getNodeId());
             } else if (left.getNextShardId().isEmpty()) {
-                replaced.remove(left.getNodeId());
+                replacedNodes.removeReplica(left.getNodeId());
             } else if (!voters.staysInShard(left)) {
                 moveReplica(left, voters.shard());
             }
@@ -478,7 +478,7 @@ final class EntryApplier {
         }
         for (var target : map.getShardsBuilderList()) {
             if (target.getId().equals(left.getNextShardId())) {
-                var others = without(from.build(), left.getNodeId());
+                var others = replicasWithout(from.build(), left.getNodeId());
                 from.clearReplicas().addAllReplicas(others);
                 target.addReplicas(left.getNodeId());
                 return;
@@ -486,7 +486,7 @@ final class EntryApplier {
         }
     }
 
-    private static ShardEntry appointed(ShardEntry shard, Appoint appoint) {
+    private static ShardEntry withAppointedMaster(ShardEntry shard, Appoint appoint) {
         if (shard.getEpoch() != appoint.getAfter()) {
             throw new ChangeRefusedException("epoch " + shard.getEpoch()
                     + " has begun meanwhile; the election started in epoch " + appoint.getAfter());
@@ -508,13 +508,13 @@ final class EntryApplier {
         }
         return next.setMaster(master)
                 .clearReplicas()
-                .addAllReplicas(without(shard, master))
+                .addAllReplicas(replicasWithout(shard, master))
                 .addReplicas(shard.getMaster())
                 .build();
     }
 
     private void checkInstalled(Installed installed) {
-        int monitored = masters.indexOf(installed.getShard());
+        int monitored = monitoredChange.indexOf(installed.getShard());
         long epoch = monitored >= 0
                 ? state.getMonitored(monitored).getShard().getEpoch()
                 : indexOfShard(installed.getShard()).stream()
@@ -527,13 +527,13 @@ final class EntryApplier {
         }
     }
 
-    static List<String> without(ShardEntry shard, String replica) {
+    static List<String> replicasWithout(ShardEntry shard, String replica) {
         return shard.getReplicasList().stream()
                 .filter(id -> !id.equals(replica))
                 .toList();
     }
 
-    private void mark(MarkNode mark) {
+    private void setFailingFlags(MarkNode mark) {
         var ids = new LinkedHashSet<>(List.of(mark.getNodeId()));
         ids.addAll(mark.getMoreNodeIdsList());
         for (int i = 0; i < map.getNodesCount(); i++) {
@@ -541,22 +541,22 @@ final class EntryApplier {
                 map.setNodes(i, map.getNodes(i).toBuilder().setFailing(mark.getFailing()));
             }
         }
-        ids.forEach(this::requireNode);
+        ids.forEach(this::requireNodeIndex);
     }
 
-    private void locate(Locate locate) {
+    private void updateNodeAddress(Locate locate) {
         var node = locate.getNode();
         requireAddress(node);
-        if (masters.locate(node)) {
+        if (monitoredChange.tryUpdateAddress(node)) {
             return;
         }
-        int index = requireNode(node.getId());
-        replaced.located(node.getId());
+        int index = requireNodeIndex(node.getId());
+        replacedNodes.cancelReplacement(node.getId());
         map.setNodes(index, node.toBuilder().setFailing(map.getNodes(index).getFailing()));
     }
 
     /// Adds a sentinel. If it has a new id or a new address, its old entry is replaced.
-    private void join(SentinelEntry sentinel) {
+    private void addSentinel(SentinelEntry sentinel) {
         var others = map.getSentinelsList().stream()
                 .filter(other -> !other.getId().equals(sentinel.getId())
                         && !(other.getHost().equals(sentinel.getHost()) && other.getPort() == sentinel.getPort()))
@@ -567,14 +567,14 @@ final class EntryApplier {
         map.clearSentinels().addAllSentinels(all);
     }
 
-    private void part(String id) {
+    private void removeSentinel(String id) {
         var left = map.getSentinelsList().stream()
                 .filter(other -> !other.getId().equals(id))
                 .toList();
         map.clearSentinels().addAllSentinels(left);
     }
 
-    private int requireNode(String id) {
+    private int requireNodeIndex(String id) {
         int index = indexOfNode(id);
         if (index < 0) {
             throw new ChangeRefusedException("Unknown node " + id);
@@ -591,8 +591,8 @@ final class EntryApplier {
         return -1;
     }
 
-    private int shardWithMaster(String node) {
-        requireNode(node);
+    private int shardIndexOfMaster(String node) {
+        requireNodeIndex(node);
         return IntStream.range(0, map.getShardsCount())
                 .filter(i -> map.getShards(i).getMaster().equals(node))
                 .findFirst()
@@ -605,11 +605,11 @@ final class EntryApplier {
                 .findFirst();
     }
 
-    private static int numberOf(String shardName) {
+    private static int shardNumber(String shardName) {
         return Integer.parseInt(Ascii.toLowerCase(shardName).substring("shard-".length()));
     }
 
-    private static String idFrom(String seed) {
+    private static String shardIdFromSeed(String seed) {
         try {
             var digest = MessageDigest.getInstance("SHA-1");
             return HexFormat.of().formatHex(digest.digest(("shard:" + seed).getBytes(StandardCharsets.UTF_8)));

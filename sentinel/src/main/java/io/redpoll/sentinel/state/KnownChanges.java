@@ -15,35 +15,35 @@ import java.util.Set;
 /// the state only stores, such as a node's address, is harmless, because it is stored as well. Any other unknown field,
 /// and every unknown value of an enumeration, may change what the entry does.
 final class KnownChanges {
-    private static final Set<Descriptor> KEPT = new HashSet<>();
+    private static final Set<Descriptor> STORED_TYPES = new HashSet<>();
 
     static {
-        addAll(ControlSnapshot.getDescriptor());
+        addStoredTypes(ControlSnapshot.getDescriptor());
     }
 
     private KnownChanges() {}
 
-    private static void addAll(Descriptor type) {
-        if (KEPT.add(type)) {
+    private static void addStoredTypes(Descriptor type) {
+        if (STORED_TYPES.add(type)) {
             type.getFields().stream()
                     .filter(field -> field.getJavaType() == FieldDescriptor.JavaType.MESSAGE)
-                    .forEach(field -> addAll(field.getMessageType()));
+                    .forEach(field -> addStoredTypes(field.getMessageType()));
         }
     }
 
     /// @param message an entry or a snapshot
     /// @throws UnknownChangeException if it cannot be applied
-    static void require(Message message) {
+    static void requireKnownFields(Message message) {
         var type = message.getDescriptorForType();
         var unknown = message.getUnknownFields().asMap();
-        if (!unknown.isEmpty() && !KEPT.contains(type)) {
+        if (!unknown.isEmpty() && !STORED_TYPES.contains(type)) {
             throw new UnknownChangeException(type.getName() + " with field "
                     + unknown.keySet().iterator().next());
         }
         message.getAllFields().forEach((field, value) -> {
             for (var one : value instanceof List<?> all ? all : List.of(value)) {
                 if (one instanceof Message inner) {
-                    require(inner);
+                    requireKnownFields(inner);
                 } else if (one instanceof EnumValueDescriptor chosen && chosen.getIndex() < 0) {
                     throw new UnknownChangeException(field.getFullName() + " = " + chosen.getNumber());
                 }

@@ -30,7 +30,7 @@ record MonitoredChange(ControlSnapshot.Builder state) {
                 .build();
         int index = indexOf(monitor.getName());
         if (index < 0) {
-            state.addMonitored(insertion(monitor.getName()), fresh);
+            state.addMonitored(insertionIndex(monitor.getName()), fresh);
             return;
         }
         if (monitor.getIfAbsent()) {
@@ -48,14 +48,14 @@ record MonitoredChange(ControlSnapshot.Builder state) {
         }
     }
 
-    private int insertion(String name) {
+    private int insertionIndex(String name) {
         return (int) state.getMonitoredList().stream()
                 .filter(other -> other.getShard().getName().compareTo(name) < 0)
                 .count();
     }
 
     void unmonitor(String name) {
-        state.removeMonitored(require(name));
+        state.removeMonitored(requireIndexOf(name));
         for (int i = 0; i < state.getSettingsCount(); i++) {
             if (state.getSettings(i).getName().equals(name)) {
                 state.removeSettings(i);
@@ -64,8 +64,8 @@ record MonitoredChange(ControlSnapshot.Builder state) {
         }
     }
 
-    void learn(Learn learn) {
-        int index = require(learn.getShard());
+    void addOrUpdateNode(Learn learn) {
+        int index = requireIndexOf(learn.getShard());
         var node = learn.getNode();
         if (node.getId().isEmpty()) {
             throw new ChangeRefusedException("a node without an id");
@@ -110,24 +110,25 @@ record MonitoredChange(ControlSnapshot.Builder state) {
             shard.addReplicas(node.getId());
         }
         var next = state.getMonitoredBuilder(index).setShard(shard).clearNodes().addAllNodes(nodes);
-        displaced.forEach(replica -> removeOrMark(next, replica));
+        displaced.forEach(replica -> removeOrMarkLeaving(next, replica));
     }
 
-    void unlearn(String name) {
-        var monitored = state.getMonitoredBuilder(require(name));
-        List.copyOf(monitored.getShard().getReplicasList()).forEach(replica -> removeOrMark(monitored, replica));
+    void forgetReplicas(String name) {
+        var monitored = state.getMonitoredBuilder(requireIndexOf(name));
+        List.copyOf(monitored.getShard().getReplicasList()).forEach(replica -> removeOrMarkLeaving(monitored, replica));
     }
 
-    void identify(IdentifyShard identify) {
-        var shard = state.getMonitoredBuilder(require(identify.getShard())).getShardBuilder();
+    void setReportedShardId(IdentifyShard identify) {
+        var shard =
+                state.getMonitoredBuilder(requireIndexOf(identify.getShard())).getShardBuilder();
         if (shard.getEpoch() != identify.getEpoch()) {
             throw new ChangeRefusedException("epoch " + shard.getEpoch() + " has begun meanwhile");
         }
         shard.setReportedId(identify.getId());
     }
 
-    void keepData(KeepData keep) {
-        int index = require(keep.getShard());
+    void setKeptEpoch(KeepData keep) {
+        int index = requireIndexOf(keep.getShard());
         var monitored = state.getMonitored(index).toBuilder();
         if (keep.hasEpoch()) {
             monitored.getShardBuilder().setKeptEpoch(keep.getEpoch());
@@ -140,7 +141,7 @@ record MonitoredChange(ControlSnapshot.Builder state) {
     /// Records the new address of a node.
     ///
     /// @return false if the node belongs to no monitored master
-    boolean locate(NodeEntry node) {
+    boolean tryUpdateAddress(NodeEntry node) {
         for (int i = 0; i < state.getMonitoredCount(); i++) {
             var monitored = state.getMonitored(i).toBuilder();
             for (int n = 0; n < monitored.getNodesCount(); n++) {
@@ -154,7 +155,7 @@ record MonitoredChange(ControlSnapshot.Builder state) {
         return false;
     }
 
-    private static void removeOrMark(Monitored.Builder monitored, String replica) {
+    private static void removeOrMarkLeaving(Monitored.Builder monitored, String replica) {
         var voters = new VoterChange(monitored.getShardBuilder());
         if (voters.isVoter(replica)) {
             voters.markLeaving(replica, "");
@@ -164,7 +165,7 @@ record MonitoredChange(ControlSnapshot.Builder state) {
     }
 
     static void removeReplica(Monitored.Builder monitored, String replica) {
-        var replicas = EntryApplier.without(monitored.getShard(), replica);
+        var replicas = EntryApplier.replicasWithout(monitored.getShard(), replica);
         var nodes = monitored.getNodesList().stream()
                 .filter(node -> !node.getId().equals(replica))
                 .toList();
@@ -176,7 +177,7 @@ record MonitoredChange(ControlSnapshot.Builder state) {
                 .addAllReplicas(replicas);
     }
 
-    private int require(String name) {
+    private int requireIndexOf(String name) {
         int index = indexOf(name);
         if (index < 0) {
             throw new ChangeRefusedException("No such master with that name");

@@ -21,19 +21,19 @@ import java.util.stream.Stream;
 /// shards of replaced nodes, and such a node joins its shard again when it announces itself.
 record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     /// The maximum number of replaced nodes that are remembered. The oldest are forgotten first.
-    private static final int COUNT_MAX = 64;
+    private static final int REMEMBERED_NODES_MAX = 64;
 
     /// Adds a node that is not in the map.
     ///
     /// @return false if the node neither replaces another one nor returns to its former shard
-    boolean admit(NodeEntry node) {
+    boolean tryAdmit(NodeEntry node) {
         if (map.getNodesList().stream().anyMatch(other -> other.getId().equals(node.getId()))) {
             throw new ChangeRefusedException("node " + node.getId() + " is in the map already");
         }
-        var former = downAt(node);
-        int shard = shardToReturnTo(node.getId());
+        var former = downNodeAt(node);
+        int shard = formerShardIndex(node.getId());
         if (shard < 0) {
-            shard = former.map(down -> shardOf(down.getId())).orElse(-1);
+            shard = former.map(down -> shardIndexOf(down.getId())).orElse(-1);
         }
         if (shard < 0) {
             return false;
@@ -46,14 +46,14 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     }
 
     private void replace(NodeEntry former) {
-        var shard = map.getShards(shardOf(former.getId()));
+        var shard = map.getShards(shardIndexOf(former.getId()));
         remember(former.getId(), shard.getId());
         if (!shard.getMaster().equals(former.getId())) {
-            removeOrMark(former.getId());
+            removeOrMarkLeaving(former.getId());
         }
     }
 
-    private int shardToReturnTo(String node) {
+    private int formerShardIndex(String node) {
         return state.getReplacedList().stream()
                 .filter(replaced -> replaced.getNodeId().equals(node))
                 .flatMap(replaced -> IntStream.range(0, map.getShardsCount())
@@ -64,17 +64,17 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     }
 
     /// The node at the same address that is down; preferably a replica.
-    private Optional<NodeEntry> downAt(NodeEntry address) {
+    private Optional<NodeEntry> downNodeAt(NodeEntry address) {
         return map.getNodesList().stream()
                 .filter(node -> node.getFailing()
                         && node.getHost().equals(address.getHost())
                         && node.getPort() == address.getPort()
-                        && shardOf(node.getId()) >= 0)
-                .min(Comparator.comparing(
-                        node -> map.getShards(shardOf(node.getId())).getMaster().equals(node.getId())));
+                        && shardIndexOf(node.getId()) >= 0)
+                .min(Comparator.comparing(node ->
+                        map.getShards(shardIndexOf(node.getId())).getMaster().equals(node.getId())));
     }
 
-    private int shardOf(String node) {
+    private int shardIndexOf(String node) {
         return IntStream.range(0, map.getShardsCount())
                 .filter(i -> nodesOf(map.getShards(i)).anyMatch(node::equals))
                 .findFirst()
@@ -87,7 +87,7 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
 
     private void remember(String node, String shard) {
         forget(node);
-        if (state.getReplacedCount() == COUNT_MAX) {
+        if (state.getReplacedCount() == REMEMBERED_NODES_MAX) {
             state.removeReplaced(0);
         }
         state.addReplaced(ReplacedNode.newBuilder().setNodeId(node).setShardId(shard));
@@ -105,7 +105,7 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     /// Removes a former master from the map if another node has replaced it.
     void removeIfReplaced(String formerMaster) {
         if (contains(formerMaster)) {
-            removeOrMark(formerMaster);
+            removeOrMarkLeaving(formerMaster);
         }
     }
 
@@ -115,24 +115,24 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     }
 
     /// Called when a node of the map has announced an address. If it was replaced, it stays after all.
-    void located(String node) {
+    void cancelReplacement(String node) {
         if (contains(node)) {
             forget(node);
-            map.getShardsBuilderList().forEach(shard -> new VoterChange(shard).cancel(List.of(node)));
+            map.getShardsBuilderList().forEach(shard -> new VoterChange(shard).cancelRemoval(List.of(node)));
         }
     }
 
-    private void removeOrMark(String replica) {
-        var voters = new VoterChange(map.getShardsBuilder(shardOf(replica)));
+    private void removeOrMarkLeaving(String replica) {
+        var voters = new VoterChange(map.getShardsBuilder(shardIndexOf(replica)));
         if (voters.isVoter(replica)) {
             voters.markLeaving(replica, "");
         } else {
-            remove(replica);
+            removeReplica(replica);
         }
     }
 
     /// Removes a replica from its shard and from the map.
-    void remove(String replica) {
+    void removeReplica(String replica) {
         for (int i = map.getNodesCount() - 1; i >= 0; i--) {
             if (map.getNodes(i).getId().equals(replica)) {
                 map.removeNodes(i);

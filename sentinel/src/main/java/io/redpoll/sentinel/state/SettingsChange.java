@@ -22,7 +22,7 @@ record SettingsChange(ControlSnapshot.Builder state) {
         var old = known
                 ? state.getSettings(index)
                 : NamedSettings.newBuilder().setName(configure.getName()).build();
-        var changed = changed(old, configure);
+        var changed = mergedSettings(old, configure);
         if (known) {
             state.setSettings(index, changed);
         } else {
@@ -30,7 +30,7 @@ record SettingsChange(ControlSnapshot.Builder state) {
         }
     }
 
-    private static NamedSettings changed(NamedSettings old, Configure configure) {
+    private static NamedSettings mergedSettings(NamedSettings old, Configure configure) {
         var given = configure.getSettings();
         if (configure.getIfAbsent()) {
             return old.toBuilder()
@@ -40,12 +40,15 @@ record SettingsChange(ControlSnapshot.Builder state) {
         if (!configure.getFromFile()) {
             return old.toBuilder().mergeCurrent(given).build();
         }
-        var news = Settings.newBuilder();
+        var editedValues = Settings.newBuilder();
         given.getAllFields().forEach((field, value) -> {
             if (!value.equals(old.getSeed().getField(field))) {
-                news.setField(field, value);
+                editedValues.setField(field, value);
             }
         });
-        return old.toBuilder().mergeCurrent(news.build()).mergeSeed(given).build();
+        return old.toBuilder()
+                .mergeCurrent(editedValues.build())
+                .mergeSeed(given)
+                .build();
     }
 }

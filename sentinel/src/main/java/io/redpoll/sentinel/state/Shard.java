@@ -12,11 +12,11 @@ import java.util.Optional;
 
 /// A master with its replicas: a shard of the cluster, or a master from `sentinel monitor`.
 ///
-/// @param plain whether the shard is not part of a cluster: its nodes have no map, and are only told which master to
-///     follow
+/// @param isStandalone whether the shard is not part of a cluster: its nodes have no map, and are only told which
+///     master to follow
 /// @param entry without slots, which only the map has. They can take 500 KB, and tasks keep old shards without a charge
 /// @param nodes the master first, then the replicas in the entry's order
-public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Directives directives) {
+public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> nodes, Directives directives) {
     public String name() {
         return entry.getName();
     }
@@ -28,7 +28,7 @@ public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Dire
 
     /// Whether a node with this shard id has data that is unrelated to that of a monitored master. Always false in a
     /// cluster, where such a node refuses the requests for this shard.
-    public boolean isUnrelated(String shardId) {
+    public boolean isUnrelatedShardId(String shardId) {
         return !entry.getReportedId().isEmpty() && !entry.getReportedId().equals(shardId);
     }
 
@@ -42,14 +42,14 @@ public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Dire
     }
 
     /// The ids of the nodes that count in an election. In strict mode, a new replica must catch up first.
-    public List<String> voters() {
+    public List<String> voterIds() {
         var joining = new HashSet<>(entry.getJoiningList());
         return nodeIds().stream().filter(id -> !joining.contains(id)).toList();
     }
 
     /// How many voters must answer in an election, so that every acknowledged write is on at least one of them.
     public int votesNeeded() {
-        return strictReplicas() == 0 ? 1 : Math.max(1, voters().size() - strictReplicas());
+        return strictReplicas() == 0 ? 1 : Math.max(1, voterIds().size() - strictReplicas());
     }
 
     /// Whether a voter is about to be removed, which needs the master's confirmation.
@@ -61,14 +61,16 @@ public record Shard(boolean plain, ShardEntry entry, List<NodeEntry> nodes, Dire
     public AgreeRequest agreeRequest() {
         return AgreeRequest.newBuilder()
                 .setStrictReplicas(strictReplicas())
-                .addAllNodes(
-                        voters().stream().filter(id -> !isLeaving(id)).sorted().toList())
+                .addAllNodes(voterIds().stream()
+                        .filter(id -> !isLeaving(id))
+                        .sorted()
+                        .toList())
                 .setVotersVersion(entry.getVotersVersion())
                 .build();
     }
 
     /// The entry that commits the master's reply to [#agreeRequest()].
-    public ControlEntry.Builder report(AgreeReply reply) {
+    public ControlEntry.Builder agreementEntry(AgreeReply reply) {
         return ControlEntry.newBuilder()
                 .setStrict(StrictReplicas.newBuilder()
                         .setShard(name())

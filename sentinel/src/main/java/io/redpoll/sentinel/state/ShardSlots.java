@@ -10,7 +10,7 @@ record ShardSlots(ClusterMap.Builder map) {
     /// The shard of a master.
     ///
     /// @throws ChangeRefusedException if the node is unknown or not a master
-    ShardEntry withMaster(String master) {
+    ShardEntry shardOfMaster(String master) {
         return map.getShardsList().stream()
                 .filter(shard -> shard.getMaster().equals(master))
                 .findFirst()
@@ -22,46 +22,46 @@ record ShardSlots(ClusterMap.Builder map) {
     }
 
     ShardEntry byId(String shard) {
-        return builder(shard).build();
+        return shardBuilder(shard).build();
     }
 
-    boolean exists(String shard) {
+    boolean hasShard(String shard) {
         return map.getShardsList().stream().anyMatch(entry -> entry.getId().equals(shard));
     }
 
-    void add(String shard, BitSet slots) {
-        var entry = builder(shard);
+    void addSlots(String shard, BitSet slots) {
+        var entry = shardBuilder(shard);
         var own = SlotRanges.of(entry.getSlotsList());
         own.or(slots);
         entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(own));
     }
 
     /// Removes slots from their owner, and records that it may still have stale copies of their keys.
-    void take(String shard, BitSet slots) {
-        var entry = builder(shard);
+    void removeSlots(String shard, BitSet slots) {
+        var entry = shardBuilder(shard);
         var own = SlotRanges.of(entry.getSlotsList());
         own.andNot(slots);
         entry.clearSlots().addAllSlots(SlotRanges.fromBitSet(own));
-        noteCopies(shard, slots);
+        markStaleCopies(shard, slots);
     }
 
     /// Records that a shard may have stale copies of keys in these slots, which it must delete.
-    void noteCopies(String shard, BitSet slots) {
-        var entry = builder(shard);
+    void markStaleCopies(String shard, BitSet slots) {
+        var entry = shardBuilder(shard);
         var movedAway = SlotRanges.of(entry.getMovedAwayList());
         movedAway.or(slots);
         entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
     }
 
     /// Records that the shard is about to receive keys in these slots, so it must not delete them as stale copies.
-    void expect(String shard, BitSet slots) {
-        var entry = builder(shard);
+    void unmarkStaleCopies(String shard, BitSet slots) {
+        var entry = shardBuilder(shard);
         var movedAway = SlotRanges.of(entry.getMovedAwayList());
         movedAway.andNot(slots);
         entry.clearMovedAway().addAllMovedAway(SlotRanges.fromBitSet(movedAway));
     }
 
-    private ShardEntry.Builder builder(String id) {
+    private ShardEntry.Builder shardBuilder(String id) {
         return map.getShardsBuilderList().stream()
                 .filter(shard -> shard.getId().equals(id))
                 .findFirst()

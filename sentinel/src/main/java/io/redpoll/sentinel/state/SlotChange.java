@@ -28,8 +28,9 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         }
         switch (change.getAction()) {
             case STABLE -> endMove(slot);
-            case MOVE -> begin(slot, shards.withMaster(change.getSourceId()), shards.withMaster(change.getTargetId()));
-            case OWN -> give(change, shards.withMaster(change.getTargetId()));
+            case MOVE ->
+                begin(slot, shards.shardOfMaster(change.getSourceId()), shards.shardOfMaster(change.getTargetId()));
+            case OWN -> changeOwner(change, shards.shardOfMaster(change.getTargetId()));
             case UNRECOGNIZED -> throw new AssertionError("checked before");
         }
     }
@@ -67,18 +68,18 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
                         .setSource(source.getId())
                         .setTarget(target.getId())
                         .setBegan(map.getVersion() + 1));
-        shards.expect(target.getId(), only(slot));
+        shards.unmarkStaleCopies(target.getId(), singleSlot(slot));
     }
 
-    private void give(SetSlot change, ShardEntry target) {
+    private void changeOwner(SetSlot change, ShardEntry target) {
         int slot = change.getSlot();
         var owner = ownerOf(slot);
         if (owner != null && !owner.getId().equals(target.getId())) {
             requireEmpty(change, owner, target);
-            shards.take(owner.getId(), only(slot));
+            shards.removeSlots(owner.getId(), singleSlot(slot));
         }
         endMove(slot);
-        shards.add(target.getId(), only(slot));
+        shards.addSlots(target.getId(), singleSlot(slot));
     }
 
     /// Checks that the slot is still empty on its owner. Since the owner found it empty, neither the move nor the
@@ -94,7 +95,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         }
     }
 
-    private static BitSet only(int slot) {
+    private static BitSet singleSlot(int slot) {
         var slots = new BitSet();
         slots.set(slot);
         return slots;
@@ -111,7 +112,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
     /// clears the "moved away" mark of slots that a shard owns again.
     void cleanUp() {
         if (map.getMovesCount() > 0) {
-            endLostMoves();
+            endInvalidMoves();
         }
         for (int i = 0; i < map.getShardsCount(); i++) {
             var shard = map.getShards(i);
@@ -127,7 +128,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         }
     }
 
-    private void endLostMoves() {
+    private void endInvalidMoves() {
         var owners = new String[HashSlot.COUNT];
         var ids = new HashSet<String>();
         for (var shard : map.getShardsList()) {

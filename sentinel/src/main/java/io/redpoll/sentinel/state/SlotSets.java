@@ -11,7 +11,7 @@ final class SlotSets {
     private SlotSets() {}
 
     /// @throws ChangeRefusedException if a range is not valid
-    static BitSet bits(List<SlotRange> ranges) {
+    static BitSet toCheckedBitSet(List<SlotRange> ranges) {
         for (var range : ranges) {
             int first = range.getFirst();
             int last = range.getLast();

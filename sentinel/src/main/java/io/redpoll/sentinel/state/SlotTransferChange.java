@@ -18,9 +18,13 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
     }
 
     void apply(TransferSlots change) {
-        var source = shards.withMaster(change.getSourceId());
+        var source = shards.shardOfMaster(change.getSourceId());
         switch (change.getStep()) {
-            case BEGIN -> begin(source, shards.withMaster(change.getTargetId()), SlotSets.bits(change.getSlotsList()));
+            case BEGIN ->
+                begin(
+                        source,
+                        shards.shardOfMaster(change.getTargetId()),
+                        SlotSets.toCheckedBitSet(change.getSlotsList()));
             case COMMIT -> commit(source, change);
             case GIVE_UP ->
                 cancel(transfer ->
@@ -50,7 +54,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
                 .setTarget(target.getId())
                 .addAllSlots(SlotRanges.fromBitSet(slots))
                 .setBegan(map.getVersion() + 1));
-        shards.expect(target.getId(), slots);
+        shards.unmarkStaleCopies(target.getId(), slots);
     }
 
     private void commit(ShardEntry source, TransferSlots change) {
@@ -64,15 +68,15 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
         }
         var slots = SlotRanges.of(transfer.getSlotsList());
         map.removeTransfers(map.getTransfersList().indexOf(transfer));
-        shards.take(transfer.getSource(), slots);
-        shards.add(transfer.getTarget(), slots);
+        shards.removeSlots(transfer.getSource(), slots);
+        shards.addSlots(transfer.getTarget(), slots);
     }
 
-    private void cancel(Predicate<SlotTransfer> which) {
-        for (var transfer : map.getTransfersList().stream().filter(which).toList()) {
+    private void cancel(Predicate<SlotTransfer> shouldCancel) {
+        for (var transfer : map.getTransfersList().stream().filter(shouldCancel).toList()) {
             map.removeTransfers(map.getTransfersList().indexOf(transfer));
-            if (shards.exists(transfer.getTarget())) {
-                shards.noteCopies(transfer.getTarget(), SlotRanges.of(transfer.getSlotsList()));
+            if (shards.hasShard(transfer.getTarget())) {
+                shards.markStaleCopies(transfer.getTarget(), SlotRanges.of(transfer.getSlotsList()));
             }
         }
     }
@@ -86,11 +90,11 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
         map.getShardsList().forEach(shard -> byId.putIfAbsent(shard.getId(), shard));
         cancel(transfer -> {
             var source = byId.get(transfer.getSource());
-            return source == null || !byId.containsKey(transfer.getTarget()) || !owns(source, transfer);
+            return source == null || !byId.containsKey(transfer.getTarget()) || !ownsAllSlots(source, transfer);
         });
     }
 
-    private static boolean owns(ShardEntry source, SlotTransfer transfer) {
+    private static boolean ownsAllSlots(ShardEntry source, SlotTransfer transfer) {
         var missing = SlotRanges.of(transfer.getSlotsList());
         missing.andNot(SlotRanges.of(source.getSlotsList()));
         return missing.isEmpty();

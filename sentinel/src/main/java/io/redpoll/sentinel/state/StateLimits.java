@@ -49,7 +49,7 @@ public record StateLimits(long heapBytes) {
     public static final int PORT_MAX = 65_535;
 
     /// The connections to a node of the cluster. Other nodes have more connections, and count twice.
-    private static final int NODE_BYTES = 48 << 10;
+    private static final int HEAP_BYTES_PER_NODE = 48 << 10;
 
     /// Two for a master and for each of two replicas, and a share for clients and files.
     private static final int DESCRIPTORS_PER_MASTER = 8;
@@ -61,7 +61,7 @@ public record StateLimits(long heapBytes) {
     private static final int SHARD_IDS_BYTES_MAX = ParsedSize.RETAINED_BYTES_MAX / 16 * 7;
 
     /// The leader holds a request for each member, with entries or with a copy of the state.
-    private static final int MEMBER_BYTES = 4 << 20;
+    private static final int HEAP_BYTES_PER_MEMBER = 4 << 20;
 
     /// Five sentinels can always replace five others.
     private static final int MEMBERS_MIN = 10;
@@ -81,12 +81,12 @@ public record StateLimits(long heapBytes) {
     private static final int UNMEASURED_BYTES_MAX = 256 << 10;
 
     public int nodesMax() {
-        return (int) (heapBytes / NODE_BYTES);
+        return (int) (heapBytes / HEAP_BYTES_PER_NODE);
     }
 
     /// The most members of the Raft group. During a change, both the former and the new ones count.
     public int membersMax() {
-        return Math.clamp(heapBytes / MEMBER_BYTES, MEMBERS_MIN, 2 * SENTINELS_MAX);
+        return Math.clamp(heapBytes / HEAP_BYTES_PER_MEMBER, MEMBERS_MIN, 2 * SENTINELS_MAX);
     }
 
     /// Leaves half of the room to replicas.
@@ -146,44 +146,44 @@ public record StateLimits(long heapBytes) {
     }
 
     /// Why an entry that [adds data][#addsData] must not enter the log; empty if it may.
-    public Optional<String> refusal(ControlState state, ControlEntry entry) {
+    public Optional<String> leaderRefusal(ControlState state, ControlEntry entry) {
         // A sentinel that joins has a vote already, so it must fit into a state that clients have filled.
         var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
         int serializedBytesMax = entry.hasJoin() ? SERIALIZED_BYTES_MAX : SERIALIZED_BYTES_MAX / 16 * 15;
-        return invalidField(entry).or(() -> excessOfEntry(entry)).or(() -> {
+        return describeInvalidField(entry).or(() -> entryLimitViolation(entry)).or(() -> {
             var before = state.snapshot();
             var after = state.apply(entry).state().snapshot();
-            return limits.excess(before, after, entry, serializedBytesMax)
-                    .or(() -> excessOfShard(new Growth(before, after)))
+            return limits.limitViolation(before, after, entry, serializedBytesMax)
+                    .or(() -> shardLimitViolation(new Growth(before, after)))
                     .or(() -> refusalByNodes(after)
                             .filter(_ -> refusalByNodes(before).isEmpty()));
         });
     }
 
-    private Optional<String> excessOfEntry(ControlEntry entry) {
-        if (nodeEntries(entry) > nodesMax()) {
+    private Optional<String> entryLimitViolation(ControlEntry entry) {
+        if (countNodeEntries(entry) > nodesMax()) {
             return heapTooSmall("more nodes");
         }
         var added = ControlSnapshot.newBuilder()
                 .setMap(entry.getProposal().getAdopt().getMap())
                 .addAllMonitored(entry.getMerge().getMonitoredList())
                 .addAllSettings(entry.getMerge().getSettingsList());
-        return excess(ControlSnapshot.getDefaultInstance(), added.build(), entry, SERIALIZED_BYTES_MAX);
+        return limitViolation(ControlSnapshot.getDefaultInstance(), added.build(), entry, SERIALIZED_BYTES_MAX);
     }
 
-    private static long nodeEntries(Object value) {
+    private static long countNodeEntries(Object value) {
         return switch (value) {
             case NodeEntry _ -> 1;
             case Message message ->
                 message.getAllFields().values().stream()
-                        .flatMap(field -> values(field).stream())
-                        .mapToLong(StateLimits::nodeEntries)
+                        .flatMap(field -> fieldValues(field).stream())
+                        .mapToLong(StateLimits::countNodeEntries)
                         .sum();
             default -> 0;
         };
     }
 
-    private static Optional<String> excessOfShard(Growth growth) {
+    private static Optional<String> shardLimitViolation(Growth growth) {
         return growth.exceeds(SHARD_IDS_BYTES_MAX, StateLimits::idsBytesOfLargestShard)
                 ? Optional.of("the master has too many replicas, or their ids are too long")
                 : Optional.empty();
@@ -210,21 +210,22 @@ public record StateLimits(long heapBytes) {
 
     /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger
     /// heap, and entries that it does not check may have added some bytes since its check.
-    public Optional<String> overload(ControlSnapshot before, ControlSnapshot after) {
-        return ofFollower().excess(before, after, ControlEntry.getDefaultInstance(), SERIALIZED_BYTES_MAX / 8 * 9);
+    public Optional<String> followerRefusal(ControlSnapshot before, ControlSnapshot after) {
+        return followerLimits()
+                .limitViolation(before, after, ControlEntry.getDefaultInstance(), SERIALIZED_BYTES_MAX / 8 * 9);
     }
 
     /// Why a follower cannot even apply an entry, which can take time that is quadratic in its size; empty if it can.
-    public Optional<String> overload(ControlEntry entry) {
-        return addsData(entry) ? ofFollower().excessOfEntry(entry) : Optional.empty();
+    public Optional<String> followerRefusal(ControlEntry entry) {
+        return addsData(entry) ? followerLimits().entryLimitViolation(entry) : Optional.empty();
     }
 
-    private StateLimits ofFollower() {
+    private StateLimits followerLimits() {
         return new StateLimits(heapBytes * 3 / 2);
     }
 
     /// Describes a text, node or master that is too large, or a port that is out of range; empty if there is none.
-    public static Optional<String> invalidField(Message message) {
+    public static Optional<String> describeInvalidField(Message message) {
         if (message instanceof ChangeUsers || message instanceof ClusterUsers) {
             return Optional.empty(); // the rules of a user may be long
         }
@@ -243,8 +244,8 @@ public record StateLimits(long heapBytes) {
             return Optional.of("the entry of a master is too large");
         }
         for (var field : message.getAllFields().entrySet()) {
-            for (var value : values(field.getValue())) {
-                var reason = invalidValue(field.getKey().getName(), value);
+            for (var value : fieldValues(field.getValue())) {
+                var reason = describeInvalidValue(field.getKey().getName(), value);
                 if (reason.isPresent()) {
                     return reason;
                 }
@@ -257,17 +258,17 @@ public record StateLimits(long heapBytes) {
         return settings.getUnknownFields().getSerializedSize() > UNKNOWN_SETTINGS_BYTES_MAX;
     }
 
-    private static long tooLargeSettings(ControlSnapshot state) {
+    private static long countOversizedSettings(ControlSnapshot state) {
         return state.getSettingsList().stream()
                 .filter(named -> isTooLarge(named.getCurrent()) || isTooLarge(named.getSeed()))
                 .count();
     }
 
-    private static List<?> values(Object field) {
+    private static List<?> fieldValues(Object field) {
         return field instanceof List<?> all ? all : List.of(field);
     }
 
-    private static Optional<String> invalidValue(String name, Object value) {
+    private static Optional<String> describeInvalidValue(String name, Object value) {
         int lengthMax = switch (name) {
             case "auth_pass" -> PASSWORD_LENGTH_MAX;
             case "seed" -> TEXT_LENGTH_MAX + ":65535".length();
@@ -281,17 +282,17 @@ public record StateLimits(long heapBytes) {
         if (isPort && value instanceof Integer port && (port < 0 || port > PORT_MAX)) {
             return Optional.of("Invalid port number");
         }
-        return value instanceof Message inner ? invalidField(inner) : Optional.empty();
+        return value instanceof Message inner ? describeInvalidField(inner) : Optional.empty();
     }
 
-    private Optional<String> excess(
+    private Optional<String> limitViolation(
             ControlSnapshot before, ControlSnapshot after, ControlEntry entry, int serializedBytesMax) {
         var growth = new Growth(before, after);
         if (growth.exceeds(SENTINELS_MAX, state -> state.getMap().getSentinelsCount())) {
             return Optional.of("a group has at most " + SENTINELS_MAX + " sentinels");
         }
-        if (growth.exceeds(HashSlot.COUNT, state -> ownedSlots(state.getMap()))
-                || growth.exceeds(HashSlot.COUNT, state -> movingSlots(state.getMap()))) {
+        if (growth.exceeds(HashSlot.COUNT, state -> ownedSlotCount(state.getMap()))
+                || growth.exceeds(HashSlot.COUNT, state -> movingSlotCount(state.getMap()))) {
             return Optional.of("the map has more than " + HashSlot.COUNT + " slots");
         }
         boolean isCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
@@ -302,39 +303,39 @@ public record StateLimits(long heapBytes) {
         if (isCommand && growth.exceeds(connectedMax, ControlSnapshot::getMonitoredCount)) {
             return Optional.of("the sentinels have too few file descriptors for more masters: raise ulimit -n");
         }
-        if (growth.exceeds(nodesMax(), StateLimits::nodes)) {
+        if (growth.exceeds(nodesMax(), StateLimits::weightedNodeCount)) {
             return heapTooSmall("more nodes"); // before the checks that need heap for each node
         }
-        if (growth.exceeds(0, StateLimits::tooLargeSettings)) {
+        if (growth.exceeds(0, StateLimits::countOversizedSettings)) {
             return Optional.of(TOO_MANY_SETTINGS);
         }
         if (growth.exceeds(0, Contradictions::count)) {
             return Optional.of("the state would contradict itself");
         }
-        if (growth.exceeds(serializedBytesMax, withAnyMarks(ControlSnapshot::getSerializedSize))) {
+        if (growth.exceeds(serializedBytesMax, withRoomForVoterMarks(ControlSnapshot::getSerializedSize))) {
             return Optional.of("the state of the sentinels would exceed " + serializedBytesMax + " bytes");
         }
         // A sentinel describes its group in one message, which has all masters and the members.
         long mastersBytesMax = Math.min(serializedBytesMax, heapBytes / PARSED_BYTES_PER_BYTE) / 4 * 3;
-        boolean isTooLarge = growth.exceeds(heapBytes / 6, withAnyMarks(StateLimits::bytesOf))
-                || growth.exceeds(mastersBytesMax, withAnyMarks(StateLimits::mastersBytes))
-                || growth.exceeds(heapBytes / 5, withAnyMarks(StateLimits::mapBytesOnNodes));
+        boolean isTooLarge = growth.exceeds(heapBytes / 6, withRoomForVoterMarks(StateLimits::heapBytesOf))
+                || growth.exceeds(mastersBytesMax, withRoomForVoterMarks(StateLimits::mastersBytes))
+                || growth.exceeds(heapBytes / 5, withRoomForVoterMarks(StateLimits::mapBytesOnNodes));
         return isTooLarge ? heapTooSmall("more data") : Optional.empty();
     }
 
     /// Leaves room for the marks of [VoterChange] on all replicas, because entries that add them are never refused.
-    private static ToLongFunction<ControlSnapshot> withAnyMarks(ToLongFunction<ControlSnapshot> size) {
-        return state -> Math.max(size.applyAsLong(state), size.applyAsLong(withAllMarks(state)));
+    private static ToLongFunction<ControlSnapshot> withRoomForVoterMarks(ToLongFunction<ControlSnapshot> size) {
+        return state -> Math.max(size.applyAsLong(state), size.applyAsLong(withAllReplicasLeaving(state)));
     }
 
-    private static ControlSnapshot withAllMarks(ControlSnapshot state) {
+    private static ControlSnapshot withAllReplicasLeaving(ControlSnapshot state) {
         var marked = state.toBuilder();
-        marked.getMapBuilder().getShardsBuilderList().forEach(StateLimits::markAll);
-        marked.getMonitoredBuilderList().forEach(master -> markAll(master.getShardBuilder()));
+        marked.getMapBuilder().getShardsBuilderList().forEach(StateLimits::markAllReplicasLeaving);
+        marked.getMonitoredBuilderList().forEach(master -> markAllReplicasLeaving(master.getShardBuilder()));
         return marked.build();
     }
 
-    private static void markAll(ShardEntry.Builder shard) {
+    private static void markAllReplicasLeaving(ShardEntry.Builder shard) {
         shard.clearJoining().clearLeaving();
         shard.getReplicasList()
                 .forEach(id -> shard.addLeavingBuilder().setNodeId(id).setNextShardId(shard.getId()));
@@ -346,16 +347,16 @@ public record StateLimits(long heapBytes) {
                 .sum();
     }
 
-    private static long ownedSlots(ClusterMap map) {
-        return slots(map.getShardsList().stream().map(ShardEntry::getSlotsList));
+    private static long ownedSlotCount(ClusterMap map) {
+        return countSlots(map.getShardsList().stream().map(ShardEntry::getSlotsList));
     }
 
-    private static long movingSlots(ClusterMap map) {
-        return map.getMovesCount() + slots(map.getTransfersList().stream().map(SlotTransfer::getSlotsList));
+    private static long movingSlotCount(ClusterMap map) {
+        return map.getMovesCount() + countSlots(map.getTransfersList().stream().map(SlotTransfer::getSlotsList));
     }
 
     /// A slot counts each time that it occurs.
-    private static long slots(Stream<List<SlotRange>> ranges) {
+    private static long countSlots(Stream<List<SlotRange>> ranges) {
         return ranges.flatMap(List::stream)
                 .mapToLong(range -> 1 + Math.abs((long) range.getLast() - range.getFirst()))
                 .sum();
@@ -385,10 +386,10 @@ public record StateLimits(long heapBytes) {
 
     /// Roughly the heap for a state and for monitoring its nodes.
     public static long usedBytes(ControlSnapshot state) {
-        return nodes(state) * NODE_BYTES + 4L * state.getSerializedSize();
+        return weightedNodeCount(state) * HEAP_BYTES_PER_NODE + 4L * state.getSerializedSize();
     }
 
-    private static long nodes(ControlSnapshot state) {
+    private static long weightedNodeCount(ControlSnapshot state) {
         long members = state.getMap().getShardsList().stream()
                 .mapToLong(shard -> 1L + shard.getReplicasCount())
                 .sum();
@@ -401,14 +402,16 @@ public record StateLimits(long heapBytes) {
     }
 
     /// Estimates the heap that a message or one of its values takes.
-    private static long bytesOf(Object value) {
+    private static long heapBytesOf(Object value) {
         if (!(value instanceof Message message)) {
             return value instanceof String text ? 48 + 2L * text.length() : 0;
         }
         long bytes = 24 + 8L * message.getDescriptorForType().getFields().size();
         bytes += (long) PARSED_BYTES_PER_BYTE * message.getUnknownFields().getSerializedSize();
         for (var field : message.getAllFields().values()) {
-            bytes += values(field).stream().mapToLong(StateLimits::bytesOf).sum();
+            bytes += fieldValues(field).stream()
+                    .mapToLong(StateLimits::heapBytesOf)
+                    .sum();
         }
         return bytes;
     }

@@ -18,9 +18,9 @@ import java.util.TreeMap;
 ///
 /// If both groups monitor the same master, the state keeps the entry that knows more. Strict mode comes first, so that
 /// a new sentinel, which has not heard of the voters, never replaces them.
-record StateMerge(ControlSnapshot own) {
+record StateMerge(ControlSnapshot ownSnapshot) {
     /// An entry of this size takes no further master, so that a leader with a small heap admits it.
-    private static final int ENTRY_BYTES = 32 << 10;
+    private static final int ENTRY_SPLIT_BYTES = 32 << 10;
 
     private static final Comparator<Monitored> BY_COMPLETENESS = Comparator.comparing(
             Monitored::getShard,
@@ -31,18 +31,18 @@ record StateMerge(ControlSnapshot own) {
                     .thenComparingInt(ShardEntry::getReplicasCount));
 
     /// The own masters and settings as entries. A master is in the same entry as its settings.
-    List<ControlEntry> entries() {
+    List<ControlEntry> toMergeEntries() {
         var byName = new TreeMap<String, Merge.Builder>();
-        for (var master : own.getMonitoredList()) {
+        for (var master : ownSnapshot.getMonitoredList()) {
             byName.put(master.getShard().getName(), Merge.newBuilder().addMonitored(master));
         }
-        for (var named : own.getSettingsList()) {
+        for (var named : ownSnapshot.getSettingsList()) {
             byName.computeIfAbsent(named.getName(), _ -> Merge.newBuilder()).addSettings(named);
         }
         var entries = new ArrayList<ControlEntry>();
         var entry = ControlEntry.newBuilder().setMerge(Merge.getDefaultInstance());
         for (var part : byName.values()) {
-            if (entry.getMerge().getSerializedSize() >= ENTRY_BYTES) {
+            if (entry.getMerge().getSerializedSize() >= ENTRY_SPLIT_BYTES) {
                 entries.add(entry.build());
                 entry.clear();
             }
@@ -52,11 +52,13 @@ record StateMerge(ControlSnapshot own) {
         return entries;
     }
 
-    ControlSnapshot with(Merge other) {
+    ControlSnapshot mergeWith(Merge other) {
         var masters = new TreeMap<String, Monitored>();
-        own.getMonitoredList().forEach(master -> masters.put(master.getShard().getName(), master));
+        ownSnapshot
+                .getMonitoredList()
+                .forEach(master -> masters.put(master.getShard().getName(), master));
         var taken = new HashSet<String>();
-        own.getMap().getShardsList().forEach(shard -> taken.add(shard.getName()));
+        ownSnapshot.getMap().getShardsList().forEach(shard -> taken.add(shard.getName()));
         var merged = new HashSet<String>();
         for (var master : other.getMonitoredList()) {
             var name = master.getShard().getName();
@@ -65,7 +67,7 @@ record StateMerge(ControlSnapshot own) {
             }
             var known = masters.get(name);
             if (known != null
-                    && !isSame(known, master)
+                    && !isSameMaster(known, master)
                     && !known.getShard().getMaster().isEmpty()) {
                 taken.add(name);
             } else if (!taken.contains(name) && (known == null || BY_COMPLETENESS.compare(master, known) > 0)) {
@@ -73,11 +75,11 @@ record StateMerge(ControlSnapshot own) {
             }
         }
         var settings = new TreeMap<String, NamedSettings>();
-        own.getSettingsList().forEach(named -> settings.put(named.getName(), named));
+        ownSnapshot.getSettingsList().forEach(named -> settings.put(named.getName(), named));
         other.getSettingsList().stream()
                 .filter(named -> !taken.contains(named.getName()))
-                .forEach(named -> settings.merge(named.getName(), named, StateMerge::merged));
-        return own.toBuilder()
+                .forEach(named -> settings.merge(named.getName(), named, StateMerge::mergeSettings));
+        return ownSnapshot.toBuilder()
                 .clearMonitored()
                 .addAllMonitored(masters.values())
                 .clearSettings()
@@ -86,7 +88,7 @@ record StateMerge(ControlSnapshot own) {
     }
 
     /// Whether two entries have the same name and a node in common. A node without an id is known by its address.
-    static boolean isSame(Monitored one, Monitored other) {
+    static boolean isSameMaster(Monitored one, Monitored other) {
         if (!one.getShard().getName().equals(other.getShard().getName())) {
             return false;
         }
@@ -107,7 +109,7 @@ record StateMerge(ControlSnapshot own) {
     }
 
     /// The own values stay, unless the other sentinel has started with an edited file: see [SettingsChange].
-    private static NamedSettings merged(NamedSettings own, NamedSettings other) {
+    private static NamedSettings mergeSettings(NamedSettings own, NamedSettings other) {
         var edited = Settings.newBuilder();
         other.getSeed().getAllFields().forEach((field, value) -> {
             if (value.equals(other.getCurrent().getField(field))

@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 /// epoch and the version are still the same, and makes each change that keeps the invariant. An election is committed
 /// only under the version by which its votes were counted.
 record VoterChange(ShardEntry.Builder shard) {
-    boolean hasAnyOf(List<String> ids) {
-        return ids.stream().anyMatch(nodes(shard)::contains);
+    boolean hasAnyNodeOf(List<String> ids) {
+        return ids.stream().anyMatch(nodeIds(shard)::contains);
     }
 
     /// Whether a replica is a voter in strict mode, which can leave only in two steps.
@@ -43,7 +43,7 @@ record VoterChange(ShardEntry.Builder shard) {
                 .setNextShardId(nextShardId)
                 .build();
         if (!shard.getLeavingList().contains(mark)) {
-            cancel(List.of(voter));
+            cancelRemoval(List.of(voter));
             shard.addLeaving(mark);
         }
     }
@@ -56,11 +56,11 @@ record VoterChange(ShardEntry.Builder shard) {
     /// @throws ChangeRefusedException if the voter is up and the shard needs it, because others are down
     void requestRemoval(String voter, String nextShardId, Predicate<String> isDown) {
         markLeaving(voter, nextShardId);
-        var down = staying().stream().filter(isDown).toList();
-        var up = staying().stream().filter(isDown.negate()).collect(Collectors.toSet());
+        var down = stayingNodeIds().stream().filter(isDown).toList();
+        var up = stayingNodeIds().stream().filter(isDown.negate()).collect(Collectors.toSet());
         var next = new HashSet<>(up);
         down.stream().filter(this::isVoter).forEach(next::add);
-        if (isCovered(next, up, shard.getStrictReplicas())) {
+        if (isInvariantKept(next, up, shard.getStrictReplicas())) {
             return;
         }
         if (!isDown.test(voter)) {
@@ -71,7 +71,7 @@ record VoterChange(ShardEntry.Builder shard) {
         down.stream().filter(this::isVoter).forEach(other -> markLeaving(other, shard.getId()));
     }
 
-    void cancel(Collection<String> voters) {
+    void cancelRemoval(Collection<String> voters) {
         var cancelled = new HashSet<>(voters);
         keepLeaving(mark -> !cancelled.contains(mark.getNodeId()));
     }
@@ -107,7 +107,7 @@ record VoterChange(ShardEntry.Builder shard) {
         }
         keepJoining(replica -> !holders.contains(replica));
         var left = removeLeaving(holders);
-        if (wanted == 0 ? holders.containsAll(remaining(left)) : isCovered(voters(), holders, wanted)) {
+        if (wanted == 0 ? holders.containsAll(remainingNodeIds(left)) : isInvariantKept(voters(), holders, wanted)) {
             shard.setStrictReplicas(wanted);
         }
         return left;
@@ -116,8 +116,8 @@ record VoterChange(ShardEntry.Builder shard) {
     /// Makes the leaving voters joining replicas, if the other voters have all acknowledged writes.
     private List<LeavingVoter> removeLeaving(Set<String> holders) {
         var next = voters();
-        next.retainAll(new HashSet<>(staying()));
-        if (!isCovered(next, holders, shard.getStrictReplicas())) {
+        next.retainAll(new HashSet<>(stayingNodeIds()));
+        if (!isInvariantKept(next, holders, shard.getStrictReplicas())) {
             return List.of();
         }
         var left = List.copyOf(shard.getLeavingList());
@@ -127,7 +127,7 @@ record VoterChange(ShardEntry.Builder shard) {
     }
 
     /// Whether the invariant holds for writes that the holders have.
-    private static boolean isCovered(Set<String> voters, Set<String> holders, int replicas) {
+    private static boolean isInvariantKept(Set<String> voters, Set<String> holders, int replicas) {
         return voters.stream().filter(holders::contains).count() >= Math.min(replicas + 1, voters.size());
     }
 
@@ -143,7 +143,7 @@ record VoterChange(ShardEntry.Builder shard) {
     ///
     /// @param before the shard before the change
     void cleanUp(ShardEntry before) {
-        var former = nodes(before.toBuilder());
+        var former = nodeIds(before.toBuilder());
         var joining = new HashSet<>(shard.getJoiningList());
         shard.getReplicasList().stream()
                 .filter(id -> !former.contains(id) && joining.add(id))
@@ -154,7 +154,7 @@ record VoterChange(ShardEntry.Builder shard) {
         if (shard.getLeavingList().stream().allMatch(this::staysInShard)) {
             shard.clearLeaving(); // the removal for which they stopped voting was cancelled
         }
-        boolean hasChanged = !former.equals(nodes(shard))
+        boolean hasChanged = !former.equals(nodeIds(shard))
                 || before.getStrictReplicas() != shard.getStrictReplicas()
                 || !before.getJoiningList().equals(List.copyOf(shard.getJoiningList()))
                 || !before.getLeavingList().equals(shard.getLeavingList());
@@ -173,13 +173,13 @@ record VoterChange(ShardEntry.Builder shard) {
     }
 
     private Set<String> voters() {
-        var voters = new HashSet<>(nodes(shard));
+        var voters = new HashSet<>(nodeIds(shard));
         shard.getJoiningList().forEach(voters::remove);
         return voters;
     }
 
     /// The nodes that are not leaving, in the shard's order.
-    private List<String> staying() {
+    private List<String> stayingNodeIds() {
         var ids = new ArrayList<>(shard.getReplicasList());
         ids.addFirst(shard.getMaster());
         ids.removeAll(
@@ -188,13 +188,13 @@ record VoterChange(ShardEntry.Builder shard) {
     }
 
     /// The nodes that are in the shard after the caller has removed those that have left it.
-    private Set<String> remaining(List<LeavingVoter> left) {
-        var ids = nodes(shard);
+    private Set<String> remainingNodeIds(List<LeavingVoter> left) {
+        var ids = nodeIds(shard);
         left.stream().filter(mark -> !staysInShard(mark)).forEach(mark -> ids.remove(mark.getNodeId()));
         return ids;
     }
 
-    private static Set<String> nodes(ShardEntry.Builder shard) {
+    private static Set<String> nodeIds(ShardEntry.Builder shard) {
         var ids = new HashSet<>(shard.getReplicasList());
         ids.add(shard.getMaster());
         return ids;

@@ -1,7 +1,7 @@
 package io.redpoll.sentinel.channel;
 
-import static io.redpoll.sentinel.channel.HandshakeBackoff.BURST_COUNT;
-import static io.redpoll.sentinel.channel.HandshakeBackoff.INTERVAL_NS;
+import static io.redpoll.sentinel.channel.HandshakeBackoff.BURST_FAILURES_MAX;
+import static io.redpoll.sentinel.channel.HandshakeBackoff.FAILURE_INTERVAL_NS;
 import static io.redpoll.sentinel.channel.HandshakeBackoff.WAIT_NS_MAX;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -25,23 +25,23 @@ class HandshakeBackoffTest {
         var handshakes = new int[400];
         int intervals = 4_000;
         for (int i = 0; i < intervals; i++) {
-            nowNs += INTERVAL_NS;
+            nowNs += FAILURE_INTERVAL_NS;
             for (int port = 0; port < handshakes.length; port++) {
                 handshakes[port] += tryAndFail(port) ? 1 : 0;
             }
         }
 
         var counts = Arrays.stream(handshakes).summaryStatistics();
-        assertTrue(counts.getSum() <= intervals + BURST_COUNT + handshakes.length, counts.toString());
+        assertTrue(counts.getSum() <= intervals + BURST_FAILURES_MAX + handshakes.length, counts.toString());
         assertTrue(counts.getMin() >= intervals / handshakes.length, counts.toString());
     }
 
     @Test
     void serverThatHasNotFailedDoesNotWait() {
-        failWithServers(2 * BURST_COUNT);
+        failWithServers(2 * BURST_FAILURES_MAX);
 
-        assertTrue(tryAndFail(2 * BURST_COUNT));
-        assertFalse(tryAndFail(2 * BURST_COUNT));
+        assertTrue(tryAndFail(2 * BURST_FAILURES_MAX));
+        assertFalse(tryAndFail(2 * BURST_FAILURES_MAX));
     }
 
     @Test
@@ -57,7 +57,7 @@ class HandshakeBackoffTest {
     @Test
     void handlerClosesConnectionsAfterTheBurst() throws Exception {
         int connected = 0;
-        for (int i = 0; i < 2 * BURST_COUNT; i++) {
+        for (int i = 0; i < 2 * BURST_FAILURES_MAX; i++) {
             var engine = SSLContext.getDefault().createSSLEngine();
             engine.setUseClientMode(true);
             var channel = new EmbeddedChannel(backoff.newHandler(), new SslHandler(engine));
@@ -67,7 +67,7 @@ class HandshakeBackoffTest {
             channel.finishAndReleaseAll();
         }
 
-        assertEquals(BURST_COUNT + 1, connected);
+        assertEquals(BURST_FAILURES_MAX + 1, connected);
     }
 
     private void failWithServers(int count) {
@@ -79,8 +79,8 @@ class HandshakeBackoffTest {
     /// Returns whether the handshake was admitted.
     private boolean tryAndFail(int port) {
         try {
-            backoff.requireTurn(server(port));
-            backoff.failed(server(port));
+            backoff.throwIfBackingOff(server(port));
+            backoff.recordFailure(server(port));
             return true;
         } catch (IOException waits) {
             return false;

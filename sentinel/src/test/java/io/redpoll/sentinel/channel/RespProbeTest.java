@@ -52,7 +52,7 @@ class RespProbeTest {
                     () -> new Directives(1, 1_000, 1, 1_000, "", password.get(), true),
                     new Probe.Listener<>() {
                         @Override
-                        public void answered(String reply) {
+                        public void onReply(String reply) {
                             replies.add(reply);
                         }
 
@@ -61,10 +61,10 @@ class RespProbeTest {
                     },
                     () -> CommandEncoder.encode("PING"),
                     () -> 100);
-            probe.ask();
+            probe.sendRequest();
             assertEquals("-NOAUTH", replies.poll(30, TimeUnit.SECONDS));
             password.set("hush");
-            probe.ask();
+            probe.sendRequest();
             assertEquals("+PONG", replies.poll(30, TimeUnit.SECONDS));
             probe.close();
         }
@@ -114,7 +114,7 @@ class RespProbeTest {
                             () -> new Directives(1, 1_000, 1, 1_000, "", "", true),
                             new Probe.Listener<>() {
                                 @Override
-                                public void answered(String reply) {
+                                public void onReply(String reply) {
                                     outcome.complete(reply);
                                 }
 
@@ -125,7 +125,7 @@ class RespProbeTest {
                             },
                             () -> CommandEncoder.encode("PING"),
                             () -> 100)
-                    .ask();
+                    .sendRequest();
             assertEquals("broken", outcome.get(30, TimeUnit.SECONDS));
         }
     }
@@ -171,7 +171,7 @@ class RespProbeTest {
                             () -> new Directives(1, 1_000, 1, 1_000, "", "", true),
                             new Probe.Listener<>() {
                                 @Override
-                                public void answered(String reply) {}
+                                public void onReply(String reply) {}
 
                                 @Override
                                 public void onDisconnect(boolean refused) {
@@ -180,7 +180,7 @@ class RespProbeTest {
                             },
                             () -> CommandEncoder.encode("PING"),
                             () -> 100)
-                    .ask();
+                    .sendRequest();
             assertFalse(broken.get(30, TimeUnit.SECONDS));
         }
     }

@@ -25,7 +25,7 @@ class RpcChannelsTest {
 
     /// Ratis waits for such callers when it closes, so the sentinel would never stop.
     @Test
-    void callsThatBeginWhileTheChannelsCloseEnd() throws Exception {
+    void callsStartedDuringCloseDoNotHang() throws Exception {
         for (int round = 0; round < Tier.current().pick(50, 200, 3_000); round++) {
             closeDuringCalls();
         }
@@ -55,7 +55,7 @@ class RpcChannelsTest {
 
     private void call(RpcChannels channels) {
         try {
-            var ignored = channels.peer(peer.host(), peer.port(), 1_000).group(GroupRequest.getDefaultInstance());
+            var ignored = channels.peerStub(peer.host(), peer.port(), 1_000).group(GroupRequest.getDefaultInstance());
         } catch (StatusRuntimeException expected) {
             // The peer offers no service, or the channels are closed.
         }

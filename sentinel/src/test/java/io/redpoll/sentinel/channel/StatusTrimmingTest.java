@@ -16,7 +16,7 @@ class StatusTrimmingTest {
             .build();
 
     @Test
-    void usualStatusStaysAsItIs() {
+    void normalStatusIsNotTrimmed() {
         assertSame(usual, StatusTrimming.trimmed(usual));
     }
 

@@ -26,8 +26,8 @@ class ThrottledClientTest {
             var text = "x".repeat(3_000);
             var reply = "*4\r\n$3000\r\n%s\r\n$3000\r\n%s\r\n+%s\r\n:1\r\n".formatted(text, text, text);
             connection.getOutputStream().write(reply.repeat(2).getBytes(StandardCharsets.US_ASCII));
-            assertEquals(List.of(text, "", "", ":1"), client.next());
-            assertEquals(List.of(text, "", "", ":1"), client.next());
+            assertEquals(List.of(text, "", "", ":1"), client.readReply());
+            assertEquals(List.of(text, "", "", ":1"), client.readReply());
         }
     }
 
@@ -41,7 +41,7 @@ class ThrottledClientTest {
                 try (var client = new ThrottledClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
                         var connection = server.accept()) {
                     connection.getOutputStream().write(CommandEncoder.encode("x".repeat(8_000)));
-                    client.next();
+                    client.readReply();
                 }
             }
         }
@@ -51,7 +51,7 @@ class ThrottledClientTest {
     }
 
     @Test
-    void interruptEndsTheReadingAlthoughThereIsData() throws IOException {
+    void interruptStopsReadingEvenIfDataIsAvailable() throws IOException {
         try (var tls = new TlsContext();
                 var server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress());
                 var client = new ThrottledClient("127.0.0.1", server.getLocalPort(), tls, 30_000);
@@ -59,7 +59,7 @@ class ThrottledClientTest {
             connection.getOutputStream().write(CommandEncoder.encode("x".repeat(20_000)));
             Thread.currentThread().interrupt();
             try {
-                assertThrows(InterruptedIOException.class, client::next);
+                assertThrows(InterruptedIOException.class, client::readReply);
             } finally {
                 assertTrue(Thread.interrupted());
             }

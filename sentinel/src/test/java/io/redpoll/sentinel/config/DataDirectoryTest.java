@@ -58,6 +58,6 @@ class DataDirectoryTest {
 
     private DataDirectory claim(String name, int port) throws Exception {
         var file = Files.writeString(directory.resolve(name), "port " + port + "\ndir " + directory + "\n");
-        return DataDirectory.claim(new SentinelFile().read(ConfigSources.read(List.of(file.toString()))));
+        return DataDirectory.openAndLock(new SentinelFile().read(ConfigSources.read(List.of(file.toString()))));
     }
 }

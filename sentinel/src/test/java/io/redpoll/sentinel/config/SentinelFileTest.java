@@ -31,7 +31,7 @@ class SentinelFileTest {
         assertEquals(Path.of("").toAbsolutePath(), config.directory());
         assertEquals(List.of(), config.peers());
         assertEquals(List.of(), config.masters());
-        assertEquals(RaftTiming.DEFAULT, config.timing());
+        assertEquals(RaftTiming.DEFAULT, config.raftTiming());
         assertEquals("", config.password());
         assertFalse(config.server().isProtectedMode());
     }
@@ -64,15 +64,15 @@ class SentinelFileTest {
                 """);
         assertEquals(5000, config.port());
         assertEquals(Path.of("/tmp"), config.directory());
-        assertEquals(List.of("127.0.0.1", "10.0.0.1"), config.bind());
+        assertEquals(List.of("127.0.0.1", "10.0.0.1"), config.bindAddresses());
         assertEquals("secret", config.password());
-        assertEquals(new NewClusterSize(3, 1), config.newCluster());
+        assertEquals(new NewClusterSize(3, 1), config.newClusterSize());
         assertEquals("example", config.announceHost());
         assertEquals(5010, config.announcePort());
         assertEquals(
                 List.of(new HostAndPort("a", 5000), new HostAndPort("b", 5001), new HostAndPort("2001:db8::1", 5002)),
                 config.peers());
-        assertEquals(new RaftTiming(150, 300), config.timing());
+        assertEquals(new RaftTiming(150, 300), config.raftTiming());
         var master = config.masters().get(0);
         assertEquals(new HostAndPort("127.0.0.1", 6379), master.address());
         assertEquals(2, master.settings().getQuorum());
@@ -81,9 +81,9 @@ class SentinelFileTest {
         assertEquals(3, master.settings().getParallelSyncs());
         assertEquals("pass", master.settings().getAuthPass());
         assertEquals("user", master.settings().getAuthUser());
-        assertEquals(700, config.settings("*").getDownAfterMs());
+        assertEquals(700, config.masterSettings("*").getDownAfterMs());
         assertEquals(Settings.Choice.YES, master.settings().getCrashDetection());
-        assertEquals(Settings.Choice.NO, config.settings("*").getCrashDetection());
+        assertEquals(Settings.Choice.NO, config.masterSettings("*").getCrashDetection());
     }
 
     @Test
@@ -105,7 +105,7 @@ class SentinelFileTest {
                 "m",
                 "800");
         assertEquals(5001, config.port());
-        assertEquals(800, config.settings("m").getDownAfterMs());
+        assertEquals(800, config.masterSettings("m").getDownAfterMs());
     }
 
     @Test
@@ -144,7 +144,7 @@ class SentinelFileTest {
                         .toList());
         assertEquals(
                 List.of("databases", "syslog-enabled", "loadmodule"),
-                file.withoutEffect().subList(0, 3));
+                file.ignoredDirectives().subList(0, 3));
     }
 
     @Test
@@ -183,11 +183,11 @@ class SentinelFileTest {
                 "REDPOLL_CONF_SENTINEL_AUTH_PASS", "one it's \"a\" secret\n",
                 "REDIS_PASSWORD", "own");
         var config = new SentinelFile().read(ConfigSources.read(List.of(), "", environment));
-        assertEquals(List.of("127.0.0.1", "10.0.0.1"), config.bind());
+        assertEquals(List.of("127.0.0.1", "10.0.0.1"), config.bindAddresses());
         assertEquals(
                 List.of("one", "two"),
                 config.masters().stream().map(MasterDirectives::name).toList());
-        assertEquals("it's \"a\" secret", config.settings("one").getAuthPass());
+        assertEquals("it's \"a\" secret", config.masterSettings("one").getAuthPass());
         assertEquals("own", config.password());
     }
 

@@ -58,14 +58,14 @@ class SentinelRewriteTest {
         var path = Files.writeString(
                 directory.resolve("sentinel.conf"), "port 1\nuser old on\nsentinel monitor m h 1 1\n");
         var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
-        file.set(List.of("user", "new"), List.of("on"));
+        file.setLine(List.of("user", "new"), List.of("on"));
         file.write();
-        file.set(List.of("user", "new"), List.of());
-        file.set(List.of("user", "old"), List.of());
-        file.remove("m");
+        file.setLine(List.of("user", "new"), List.of());
+        file.setLine(List.of("user", "old"), List.of());
+        file.removeMaster("m");
         for (int i = 0; i < 3_000; i++) {
-            file.set(List.of("user", "u" + i), List.of());
-            file.remove("m" + i);
+            file.setLine(List.of("user", "u" + i), List.of());
+            file.removeMaster("m" + i);
         }
         var forgotten = List.of("user u0 on", "sentinel monitor m0 h 1 1");
         Files.write(path, forgotten, StandardOpenOption.APPEND);
@@ -86,7 +86,7 @@ class SentinelRewriteTest {
         var path = Files.createFile(directory.resolve("sentinel.conf"));
         var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
 
-        names.forEach(name -> file.set(List.of("user", name), List.of("on")));
+        names.forEach(name -> file.setLine(List.of("user", name), List.of("on")));
         file.write();
 
         assertEquals(names.size(), Files.readAllLines(path).size());
@@ -125,7 +125,8 @@ class SentinelRewriteTest {
         assertTrue(before.contains("sentinel monitor before "));
 
         var restarted = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
-        restarted.describe(new ControlState(stateWithOverHalfOfTheLimit("after").build()), "self");
+        restarted.updateMasters(
+                new ControlState(stateWithOverHalfOfTheLimit("after").build()), "self");
         restarted.write();
 
         assertEquals(before.length(), Files.size(path));
@@ -155,7 +156,7 @@ class SentinelRewriteTest {
     private Path written(ControlSnapshot.Builder state) throws Exception {
         var path = Files.createFile(directory.resolve("sentinel.conf"));
         var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
-        file.describe(new ControlState(state.build()), "self");
+        file.updateMasters(new ControlState(state.build()), "self");
         file.write();
         return path;
     }
@@ -173,7 +174,7 @@ class SentinelRewriteTest {
                     .apply(ControlEntry.newBuilder().setConfigure(configure).build())
                     .state();
         }
-        file.describe(state, "self");
+        file.updateMasters(state, "self");
         file.write();
         return Files.readAllLines(path);
     }

@@ -29,8 +29,8 @@ class NewShardsTest {
     /// The nodes of each shard as `master replica … slots`.
     private List<String> create(int shards, int replicas) {
         var layout = new NewShards(new NewClusterSize(shards, replicas), nodes);
-        assertEquals("", layout.missing());
-        return layout.toCreate().getShardsList().stream()
+        assertEquals("", layout.describeMissingNodes());
+        return layout.toCreateRequest().getShardsList().stream()
                 .map(shard -> shard.getMaster().getHost() + " "
                         + String.join(
                                 " ",
@@ -66,12 +66,12 @@ class NewShardsTest {
         addToShard(1, "c");
         assertEquals(
                 "shard 1 has 1 of 2 nodes, shard 2 has 0 of 2 nodes",
-                new NewShards(new NewClusterSize(3, 1), nodes).missing());
+                new NewShards(new NewClusterSize(3, 1), nodes).describeMissingNodes());
     }
 
     @Test
     void nodeWithANegativeShardIsIgnored() {
         addToShard(-1, "a");
-        assertEquals("shard 0 has 0 of 1 nodes", new NewShards(new NewClusterSize(1, 0), nodes).missing());
+        assertEquals("shard 0 has 0 of 1 nodes", new NewShards(new NewClusterSize(1, 0), nodes).describeMissingNodes());
     }
 }

@@ -19,7 +19,7 @@ class SentinelRemovalTest {
     }
 
     private static List<String> kept(List<String> nodes, List<String> sentinels) {
-        return SentinelRemoval.kept(map(nodes, sentinels)).stream()
+        return SentinelRemoval.sentinelsToKeep(map(nodes, sentinels)).stream()
                 .map(SentinelEntry::getId)
                 .toList();
     }
@@ -45,16 +45,17 @@ class SentinelRemovalTest {
     void aSentinelThatIsDownIsNotKept() {
         var map = map(List.of("a", "b"), List.of("a", "b", "c")).toBuilder();
         map.getNodesBuilder(0).setFailing(true);
-        assertEquals("b", SentinelRemoval.kept(map.build()).getFirst().getId());
+        assertEquals(
+                "b", SentinelRemoval.sentinelsToKeep(map.build()).getFirst().getId());
     }
 
     @Test
-    void sentinelProcessesStay() {
+    void standaloneSentinelsAreNotRemoved() {
         var map = map(List.of("a"), List.of("p", "q", "r")).toBuilder();
         map.getSentinelsBuilderList().forEach(sentinel -> sentinel.setInNode(false));
-        assertEquals(List.of(), SentinelRemoval.kept(map.build()));
+        assertEquals(List.of(), SentinelRemoval.sentinelsToKeep(map.build()));
         var changing = map(List.of("a"), List.of("a", "b", "p")).toBuilder();
         changing.getSentinelsBuilder(2).setInNode(false);
-        assertEquals(List.of(), SentinelRemoval.kept(changing.build()));
+        assertEquals(List.of(), SentinelRemoval.sentinelsToKeep(changing.build()));
     }
 }

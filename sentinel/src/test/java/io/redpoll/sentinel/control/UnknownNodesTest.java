@@ -11,11 +11,12 @@ class UnknownNodesTest {
     @Test
     void nodeWithManyUnknownFieldsIsNotKept() {
         var node = NodeEntry.newBuilder().setHost("h".repeat(255)).setHostname("h".repeat(255));
-        assertTrue(UnknownNodes.isSmall(node.build()));
+        assertTrue(UnknownNodes.isWithinSizeLimit(node.build()));
         var fields = UnknownFieldSet.newBuilder();
         for (int number = 100; number < 500; number++) {
             fields.mergeVarintField(number, 1);
         }
-        assertFalse(UnknownNodes.isSmall(node.setUnknownFields(fields.build()).build()));
+        assertFalse(UnknownNodes.isWithinSizeLimit(
+                node.setUnknownFields(fields.build()).build()));
     }
 }

@@ -31,7 +31,7 @@ class GroupChoiceTest {
     private static boolean moves(GroupReply.Builder own, GroupReply.Builder other) {
         var answers = List.of(new GroupView(other.build()));
         return new GroupChoice(new GroupView(own.build()), answers)
-                .winner(answers, true)
+                .groupToJoin(answers, true)
                 .isPresent();
     }
 
@@ -63,12 +63,12 @@ class GroupChoiceTest {
     void sentinelStaysDuringAnElection() {
         var answers = List.of(new GroupView(leader("de").build()));
         var choice = new GroupChoice(new GroupView(member("abc").build()), answers);
-        assertEquals(Optional.empty(), choice.winner(answers, false));
+        assertEquals(Optional.empty(), choice.groupToJoin(answers, false));
     }
 
     @Test
     void sentinelMovesIfItsMajorityHasLostItsData() {
-        var again = new Peer("b_2", peer('b').member()).toWire();
+        var again = new Peer("b_2", peer('b').address()).toWire();
         var newGroup = GroupReply.newBuilder()
                 .setSentinelId("b")
                 .addPeers(again)
@@ -76,7 +76,7 @@ class GroupChoiceTest {
                 .setLeader(again);
         var answers = List.of(new GroupView(newGroup.build()));
         var choice = new GroupChoice(new GroupView(member("ab").build()), answers);
-        assertTrue(choice.winner(answers, false).isPresent());
+        assertTrue(choice.groupToJoin(answers, false).isPresent());
     }
 
     @Test

@@ -19,7 +19,7 @@ class SenderSampleTest {
             for (int i = 0; i < 1_000; i++) {
                 sample.add(new Peer("forged", new HostAndPort("forged", i % (2 * SenderSample.SENDERS_MAX))));
             }
-            var taken = sample.take();
+            var taken = sample.drain();
             assertEquals(SenderSample.SENDERS_MAX, taken.size());
             takenCount += taken.contains(real) ? 1 : 0;
         }

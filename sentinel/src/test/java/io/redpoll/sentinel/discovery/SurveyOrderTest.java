@@ -16,8 +16,8 @@ class SurveyOrderTest {
 
     @Test
     void theAddressThatHasWaitedLongestIsFirst() {
-        order.noteAsked(dead.get(1));
-        order.noteAsked(dead.get(0));
+        order.recordRequest(dead.get(1));
+        order.recordRequest(dead.get(0));
 
         assertEquals(
                 List.of(real, dead.get(1), dead.get(0)), order.of(List.of(dead.get(0), dead.get(1), real), List.of()));
@@ -25,7 +25,7 @@ class SurveyOrderTest {
 
     @Test
     void announcedAndConfiguredAddressesDoNotCrowdEachOtherOut() {
-        order.noteAsked(real);
+        order.recordRequest(real);
 
         assertEquals(1, order.of(dead, List.of(real)).indexOf(real));
         assertEquals(0, order.of(List.of(real), dead).indexOf(real));

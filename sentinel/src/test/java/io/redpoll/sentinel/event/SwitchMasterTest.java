@@ -77,7 +77,7 @@ class SwitchMasterTest {
         for (var entry : entries) {
             var before = state;
             state = before.apply(entry.build()).state();
-            listener.applied(before, state, entry.build());
+            listener.onApplied(before, state, entry.build());
         }
     }
 
@@ -112,9 +112,9 @@ class SwitchMasterTest {
                 new PeerServer(0),
                 other -> fail("the group has one member"),
                 new RaftTiming(50, 100));
-        group.listen(newListener("self"));
+        group.addListener(newListener("self"));
         group.start(List.of(SELF), List.of());
-        Await.until("it leads", group::leads);
+        Await.until("it leads", group::isLeader);
         return group;
     }
 

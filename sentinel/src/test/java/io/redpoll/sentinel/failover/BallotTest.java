@@ -24,19 +24,19 @@ class BallotTest {
     /// Otherwise writes that exist only on the former master and the other replica would be lost.
     @Test
     void strictModeChangesHowManyNodesMustAnswer() {
-        assertNotNull(Ballot.by("sentinel", shard(1, 0), 2)
-                .count(ONE, Ballot.Candidacy.OPEN)
+        assertNotNull(Ballot.forSentinel("sentinel", shard(1, 0), 2)
+                .countVotes(ONE, Ballot.Candidacy.OPEN)
                 .winner());
-        var strict = Ballot.by("sentinel", shard(1, 1), 2);
-        assertNull(strict.count(ONE, Ballot.Candidacy.OPEN).winner());
-        assertNotNull(strict.count(TWO, Ballot.Candidacy.OPEN).winner());
+        var strict = Ballot.forSentinel("sentinel", shard(1, 1), 2);
+        assertNull(strict.countVotes(ONE, Ballot.Candidacy.OPEN).winner());
+        assertNotNull(strict.countVotes(TWO, Ballot.Candidacy.OPEN).winner());
     }
 
     @Test
     void reasonNamesStrictModeOnlyIfItIsOn() {
         var reasons = Stream.of(0, 1)
-                .map(strictReplicas -> Ballot.by("sentinel", shard(1, strictReplicas), 2)
-                        .count(List.of(), Ballot.Candidacy.OPEN)
+                .map(strictReplicas -> Ballot.forSentinel("sentinel", shard(1, strictReplicas), 2)
+                        .countVotes(List.of(), Ballot.Candidacy.OPEN)
                         .reason()
                         .replaceFirst(" needs.*", ""));
         assertEquals(List.of("an election", "replication-mode strict: an election"), reasons.toList());
@@ -49,11 +49,11 @@ class BallotTest {
         var replies = List.of(at("a", 1, 100), excluded);
         assertEquals(
                 "a",
-                winner(Ballot.by("sentinel", shard(1, 0), 2), replies, Ballot.Candidacy.OPEN)
+                winner(Ballot.forSentinel("sentinel", shard(1, 0), 2), replies, Ballot.Candidacy.OPEN)
                         .getNodeId());
         assertEquals(
                 "b",
-                winner(Ballot.by("sentinel", shard(1, 1), 2), replies, Ballot.Candidacy.OPEN)
+                winner(Ballot.forSentinel("sentinel", shard(1, 1), 2), replies, Ballot.Candidacy.OPEN)
                         .getNodeId());
     }
 
@@ -64,7 +64,7 @@ class BallotTest {
                 .setReplicaPriority(0)
                 .setStrict(true)
                 .build();
-        var ballot = Ballot.by("sentinel", shard(0, 0), 2);
+        var ballot = Ballot.forSentinel("sentinel", shard(0, 0), 2);
 
         assertEquals(excluded, winner(ballot, List.of(at("a", 1, 100), excluded), Ballot.Candidacy.OPEN));
     }
@@ -77,14 +77,14 @@ class BallotTest {
         assertEquals(own, winner(ballotWithShardId(0), List.of(own, unrelated), Ballot.Candidacy.OPEN));
         assertEquals(unrelated, winner(ballotWithShardId(0), List.of(unrelated), Ballot.Candidacy.OPEN));
         assertNull(ballotWithShardId(2)
-                .count(List.of(unrelated), Ballot.Candidacy.OPEN)
+                .countVotes(List.of(unrelated), Ballot.Candidacy.OPEN)
                 .winner());
     }
 
     private static Ballot ballotWithShardId(int strictReplicas) {
         var shard = shard(1, strictReplicas);
         var entry = shard.entry().toBuilder().setReportedId("own").build();
-        return Ballot.by("sentinel", new Shard(true, entry, shard.nodes(), shard.directives()), 6);
+        return Ballot.forSentinel("sentinel", new Shard(true, entry, shard.nodes(), shard.directives()), 6);
     }
 
     @Test
@@ -92,8 +92,8 @@ class BallotTest {
         var shard = shard(1, 1);
         var joining =
                 new Shard(false, shard.entry().toBuilder().addJoining("a").build(), shard.nodes(), shard.directives());
-        var ballot = Ballot.by("sentinel", joining, 2);
-        assertNull(ballot.count(List.of(promise("a"), promise("removed")), Ballot.Candidacy.OPEN)
+        var ballot = Ballot.forSentinel("sentinel", joining, 2);
+        assertNull(ballot.countVotes(List.of(promise("a"), promise("removed")), Ballot.Candidacy.OPEN)
                 .winner());
         assertEquals(
                 "b",
@@ -102,14 +102,14 @@ class BallotTest {
     }
 
     @Test
-    void winnerLearnsWhatTheSentinelsHaveStoredMeanwhile() {
-        var ballot = Ballot.by("sentinel", shard(1, 1), 2);
+    void leadRequestHasTheLatestStrictReplicaCount() {
+        var ballot = Ballot.forSentinel("sentinel", shard(1, 1), 2);
         assertEquals(2, ballot.leadRequest(promise("a"), shard(2, 2)).getStrictReplicas());
     }
 
     @Test
     void selfPromotedReplicaDoesNotWinIfTheMasterIsKept() {
-        var ballot = Ballot.by("sentinel", shard(1, 0), 3);
+        var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 3);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 1, 400));
         assertEquals("a", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
         var kept = Ballot.Candidacy.withDataUpTo(1);
@@ -121,14 +121,14 @@ class BallotTest {
     /// writes, but the promoted replica may have.
     @Test
     void selfPromotedReplicaWinsIfItHasTooManyReplicasToKeepTheMaster() {
-        var ballot = Ballot.by("sentinel", shard(1, 1), 3);
+        var ballot = Ballot.forSentinel("sentinel", shard(1, 1), 3);
         var kept = Ballot.Candidacy.withDataUpTo(1);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 2, 7));
         assertEquals("a", winner(ballot, replies, kept).getNodeId());
 
         var withMaster = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 1, 400));
         assertEquals("m", winner(ballot, withMaster, kept).getNodeId());
-        var unclear = ballot.count(withMaster.subList(0, 2), kept);
+        var unclear = ballot.countVotes(withMaster.subList(0, 2), kept);
         assertNull(unclear.winner(), "the other replica may follow either of the two");
         assertTrue(unclear.reason().contains("cluster-cli failover --force"), unclear.reason());
     }
@@ -143,10 +143,10 @@ class BallotTest {
                 .setKeys(7);
         var replies = List.of(restarted.build(), empty.build(), moving.build());
 
-        var ballot = Ballot.by("sentinel", shard(1, 0), 2);
+        var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 2);
 
         assertEquals("m", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
-        assertNull(ballot.count(replies, Ballot.Candidacy.of("b", true)).winner());
+        assertNull(ballot.countVotes(replies, Ballot.Candidacy.of("b", true)).winner());
     }
 
     @Test
@@ -156,14 +156,14 @@ class BallotTest {
         var empty = promise("b").toBuilder().setCaughtUp(false);
         var replies = List.of(moving.build(), restarted.build(), empty.build());
 
-        var ballot = Ballot.by("sentinel", shard(1, 0), 2);
+        var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 2);
 
         assertEquals("a", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
     }
 
     @Test
     void nodeThatKnowsANewerEpochAsksForAnotherAttempt() {
-        var ballot = Ballot.by("sentinel", shard(1, 0), 2);
+        var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 2);
         assertEquals(0, ballot.nextEpoch(TWO));
         var refusal = PromiseReply.newBuilder().setPromisedEpoch(7).build();
         assertEquals(8, ballot.nextEpoch(List.of(promise("a"), refusal)));
@@ -172,7 +172,7 @@ class BallotTest {
     }
 
     private static PromiseReply winner(Ballot ballot, List<PromiseReply> replies, Ballot.Candidacy candidacy) {
-        return Objects.requireNonNull(ballot.count(replies, candidacy).winner());
+        return Objects.requireNonNull(ballot.countVotes(replies, candidacy).winner());
     }
 
     private static PromiseReply at(String node, long epoch, long offset) {
@@ -200,7 +200,7 @@ class BallotTest {
         var entry = ShardEntry.newBuilder().setName(name).setMaster(master).build();
         var nodes = List.of(NodeEntry.newBuilder().setId(master).build());
         var shard = new Shard(true, entry, nodes, shard(1, 0).directives());
-        return Ballot.by("sentinel", shard, 2).coordinator();
+        return Ballot.forSentinel("sentinel", shard, 2).coordinator();
     }
 
     private static Shard shard(long epoch, int strictReplicas) {

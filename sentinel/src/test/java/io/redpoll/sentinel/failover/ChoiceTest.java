@@ -46,7 +46,7 @@ class ChoiceTest {
     void replicaWithPriorityZeroDoesNotReplaceTheMaster() {
         var excluded = prioritized("a", 900, 0);
         assertEquals("b", choose(excluded, reply("b", 3, 100)));
-        assertTrue(MasterSelection.among(List.of(excluded), HAD_MASTER).isEmpty());
+        assertTrue(MasterSelection.chooseAmong(List.of(excluded), HAD_MASTER).isEmpty());
         assertEquals("m", choose(excluded, prioritized("m", 900, 0)));
     }
 
@@ -63,12 +63,12 @@ class ChoiceTest {
         var excluded = prioritized("a", 108, 0);
         assertEquals(
                 "a",
-                MasterSelection.among(List.of(excluded, reply("b", 3, 100)), strict)
+                MasterSelection.chooseAmong(List.of(excluded, reply("b", 3, 100)), strict)
                         .orElseThrow()
                         .getNodeId());
         assertEquals(
                 "b",
-                MasterSelection.among(List.of(excluded, reply("b", 3, 108)), strict)
+                MasterSelection.chooseAmong(List.of(excluded, reply("b", 3, 108)), strict)
                         .orElseThrow()
                         .getNodeId());
     }
@@ -77,7 +77,7 @@ class ChoiceTest {
     void nodeThatHasNotCaughtUpNeverWins() {
         var half = reply("b", 3, 900).toBuilder().setCaughtUp(false).build();
         assertEquals("a", choose(reply("a", 3, 100), half));
-        assertTrue(MasterSelection.among(List.of(half), HAD_MASTER).isEmpty());
+        assertTrue(MasterSelection.chooseAmong(List.of(half), HAD_MASTER).isEmpty());
     }
 
     /// The node that does not answer may have the only copy of an acknowledged write.
@@ -96,7 +96,8 @@ class ChoiceTest {
         assertEquals("m", choose(master, reply("a", 3, 100)));
         assertEquals("a", choose(master, reply("a", 3, 500)));
         assertEquals("b", choose(fromFile("b", 600, 1), master, reply("a", 3, 100)));
-        assertTrue(MasterSelection.among(List.of(master), HAD_MASTER).isEmpty(), "a silent replica may have more");
+        assertTrue(
+                MasterSelection.chooseAmong(List.of(master), HAD_MASTER).isEmpty(), "a silent replica may have more");
     }
 
     @Test
@@ -111,9 +112,12 @@ class ChoiceTest {
         var other = reply("a", 0, 0).toBuilder().setCaughtUp(false).build();
         assertEquals(
                 "m",
-                MasterSelection.among(List.of(other, empty), NEW).orElseThrow().getNodeId());
-        assertTrue(MasterSelection.among(List.of(other), NEW).isEmpty());
-        assertTrue(MasterSelection.among(List.of(other, empty), HAD_MASTER).isEmpty());
+                MasterSelection.chooseAmong(List.of(other, empty), NEW)
+                        .orElseThrow()
+                        .getNodeId());
+        assertTrue(MasterSelection.chooseAmong(List.of(other), NEW).isEmpty());
+        assertTrue(
+                MasterSelection.chooseAmong(List.of(other, empty), HAD_MASTER).isEmpty());
     }
 
     @Test
@@ -122,8 +126,10 @@ class ChoiceTest {
                 .map(reply -> reply.toBuilder().setCaughtUp(false).build())
                 .toList();
         assertEquals(
-                "a", MasterSelection.among(replies, HAD_MASTER).orElseThrow().getNodeId());
-        assertTrue(MasterSelection.among(replies.subList(0, 2), HAD_MASTER).isEmpty());
+                "a",
+                MasterSelection.chooseAmong(replies, HAD_MASTER).orElseThrow().getNodeId());
+        assertTrue(
+                MasterSelection.chooseAmong(replies.subList(0, 2), HAD_MASTER).isEmpty());
     }
 
     @Test
@@ -133,7 +139,7 @@ class ChoiceTest {
         var electorate = new MasterSelection.Electorate(2, 1, "m", true, true);
         assertEquals(
                 "b",
-                MasterSelection.among(List.of(empty, loaded), electorate)
+                MasterSelection.chooseAmong(List.of(empty, loaded), electorate)
                         .orElseThrow()
                         .getNodeId());
     }
@@ -145,8 +151,8 @@ class ChoiceTest {
         var older = fromFile("b", 100, 7);
         var unknown = older.toBuilder().clearFilePosition().build();
 
-        assertEquals(Optional.of(empty), MasterSelection.among(List.of(empty, older), electorate));
-        assertEquals(Optional.of(unknown), MasterSelection.among(List.of(empty, unknown), electorate));
+        assertEquals(Optional.of(empty), MasterSelection.chooseAmong(List.of(empty, older), electorate));
+        assertEquals(Optional.of(unknown), MasterSelection.chooseAmong(List.of(empty, unknown), electorate));
     }
 
     private static PromiseReply fromFile(String id, long offset, long keys) {
@@ -158,7 +164,9 @@ class ChoiceTest {
     }
 
     private static String choose(PromiseReply... replies) {
-        return MasterSelection.among(List.of(replies), HAD_MASTER).orElseThrow().getNodeId();
+        return MasterSelection.chooseAmong(List.of(replies), HAD_MASTER)
+                .orElseThrow()
+                .getNodeId();
     }
 
     private static PromiseReply prioritized(String id, long offset, int priority) {

@@ -17,7 +17,7 @@ class HandOverTest {
     }
 
     private static String best(StatusReply... replicas) {
-        return HandOver.best(List.of(replicas)).orElseThrow().getNodeId();
+        return HandOver.bestCandidate(List.of(replicas)).orElseThrow().getNodeId();
     }
 
     private static StatusReply replica(String id, long offset, int priority) {

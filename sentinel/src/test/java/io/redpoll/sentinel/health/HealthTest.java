@@ -88,7 +88,7 @@ class HealthTest {
         long questions;
 
         @Override
-        public Probe status(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener) {
+        public Probe newStatusProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener) {
             return probe(
                     node.getId(),
                     listener,
@@ -96,17 +96,17 @@ class HealthTest {
         }
 
         @Override
-        public Probe ping(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener) {
+        public Probe newPingProbe(NodeEntry node, Supplier<Directives> directives, Probe.Listener<String> listener) {
             return probe(node.getId(), listener, () -> "+PONG");
         }
 
         @Override
-        public Probe info(NodeEntry node, Supplier<Shard> shard, Probe.Listener<String> listener) {
+        public Probe newInfoProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<String> listener) {
             return probe(node.getId(), listener, () -> "");
         }
 
         @Override
-        public Probe opinions(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener) {
+        public Probe newOpinionsProbe(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener) {
             return probe(
                     sentinel.getId(),
                     listener,
@@ -154,7 +154,7 @@ class HealthTest {
         }
 
         @Override
-        public void ask() {
+        public void sendRequest() {
             network.questions++;
             if (network.refusing.contains(peer)) {
                 listener.onDisconnect(true);
@@ -179,11 +179,11 @@ class HealthTest {
 
         void answer() {
             isWaiting = false;
-            listener.answered(answer.get());
+            listener.onReply(answer.get());
         }
 
         @Override
-        public void reset() {}
+        public void resetConnection() {}
 
         @Override
         public void close() {}
@@ -226,17 +226,17 @@ class HealthTest {
     void nodeIsOnlySubjectivelyDownWhileAMajorityReachesIt() {
         network.unreachable.add("n1");
         pass(10_000);
-        assertEquals(Optional.empty(), health.onlySubjectivelyDown(), "one of two is no majority");
+        assertEquals(Optional.empty(), health.nodeOnlyOthersReach(), "one of two is no majority");
 
         var three = state.snapshot().toBuilder();
         three.getMapBuilder().addSentinels(SentinelEntry.newBuilder().setId("third"));
         state = new ControlState(three.build());
         pass(1_000);
-        assertEquals(Optional.of("n1"), health.onlySubjectivelyDown().map(NodeEntry::getId));
+        assertEquals(Optional.of("n1"), health.nodeOnlyOthersReach().map(NodeEntry::getId));
 
         network.downForOther.add("n1");
         pass(1_000);
-        assertEquals(Optional.empty(), health.onlySubjectivelyDown());
+        assertEquals(Optional.empty(), health.nodeOnlyOthersReach());
     }
 
     @Test
@@ -279,7 +279,7 @@ class HealthTest {
 
     /// For a moment, the port still accepts connections and closes them.
     @Test
-    void nodeThatIsAboutToEndIsDownSoonAfterIt() {
+    void exitingNodeIsMarkedDownSoonAfterItExits() {
         pass(130);
         network.breaking.add("n1");
         network.endConnections("n1");
@@ -324,7 +324,7 @@ class HealthTest {
     }
 
     @Test
-    void nodeThatHasNeverAnsweredMayBeAboutToStart() {
+    void nodeThatHasNeverAnsweredDoesNotCountAsCrashed() {
         network.refusing.add("n5");
         state = new ControlState(state.snapshot().toBuilder()
                 .setMap(state.map().toBuilder()
@@ -346,7 +346,7 @@ class HealthTest {
     }
 
     @Test
-    void quorumDecidesAtOnce() {
+    void nodeIsObjectivelyDownAsSoonAsAQuorumAgrees() {
         network.silent.add("n1");
         msUntil(() -> isDown("n1"));
         assertTrue(health.objectivelyDown().isEmpty());
@@ -384,7 +384,7 @@ class HealthTest {
 
     /// The event loop gets a fifth of the processor time that it needs, and so do the threads that read replies.
     @Test
-    void lateSentinelGivesNodesMoreTime() {
+    void delayedSentinelGivesNodesMoreTime() {
         network.silent.add("n1");
         long beganNs = nowNs;
         while (!isDown("n1")) {
@@ -416,7 +416,7 @@ class HealthTest {
     }
 
     @Test
-    void afterAnInterruptionEveryNodeHasTimeToAnswer() {
+    void everyNodeGetsTimeToAnswerAfterANetworkOutage() {
         network.unreachable.addAll(List.of("n1", "n2", "n3", "n4"));
         network.downForOther.addAll(network.unreachable);
         msUntil(() -> health.objectivelyDown().size() == 4);
@@ -443,7 +443,7 @@ class HealthTest {
     }
 
     @Test
-    void afterAnInterruptionDeadProcessesStayDown() {
+    void deadProcessesStayDownAfterANetworkOutage() {
         network.unreachable.addAll(List.of("n2", "n3", "n4"));
         network.kill("n1");
         msUntil(() -> health.down().size() == 4);

@@ -19,13 +19,13 @@ class HeartbeatTest {
     /// A node that has reached `maxclients`: it replies with an error and disconnects.
     private record HangingUp(Probe.Listener<String> listener) implements Probe {
         @Override
-        public void ask() {
-            listener.answered("-ERR max number of clients reached");
+        public void sendRequest() {
+            listener.onReply("-ERR max number of clients reached");
             listener.onDisconnect(false);
         }
 
         @Override
-        public void reset() {}
+        public void resetConnection() {}
 
         @Override
         public void close() {}
@@ -57,17 +57,17 @@ class HeartbeatTest {
         void answerIfDue() {
             if (nowNs >= answerAtNs) {
                 answerAtNs = Long.MAX_VALUE;
-                listener.answered("+PONG");
+                listener.onReply("+PONG");
             }
         }
 
         @Override
-        public void ask() {
+        public void sendRequest() {
             answerAtNs = nowNs + 5 * SECOND_NS / 2;
         }
 
         @Override
-        public void reset() {
+        public void resetConnection() {
             reconnections++;
         }
 
@@ -102,7 +102,7 @@ class HeartbeatTest {
         MonotonicClock clock = () -> nowNs;
         var time = new SuspendAwareClock(clock);
         var heartbeat = new Heartbeat<String>(clock, time, SlowPeer::new, reply -> true, () -> {});
-        time.planned(60 * SECOND_NS);
+        time.planNextTick(60 * SECOND_NS);
         for (; nowNs < 5 * SECOND_NS; nowNs += SECOND_NS / 10) {
             heartbeat.tick(SECOND_NS);
         }

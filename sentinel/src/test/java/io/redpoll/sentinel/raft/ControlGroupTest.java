@@ -75,7 +75,7 @@ class ControlGroupTest {
         var members = List.of(new HostAndPort("::1", Ports.take(3)), new HostAndPort("::1", Ports.take(3)));
         try (var first = new TestMember(directory, members.get(0), members);
                 var second = new TestMember(directory, members.get(1), members)) {
-            Await.until("one leads", () -> first.group.leads() || second.group.leads());
+            Await.until("one leads", () -> first.group.isLeader() || second.group.isLeader());
         }
     }
 
@@ -92,11 +92,13 @@ class ControlGroupTest {
                 var second = new TestMember(directory, members.get(1), members, ControlGroupTest::cutOff);
                 var third = new TestMember(directory, members.get(2), members, ControlGroupTest::cutOff)) {
             try {
-                Await.until("it is elected", () -> second.group.leader().equals(Optional.of(hanging.group.self())));
+                Await.until(
+                        "it is elected",
+                        () -> second.group.leaderAddress().equals(Optional.of(hanging.group.selfAddress())));
                 second.network = _ -> {};
                 third.network = _ -> {};
 
-                Await.until("another member leads", () -> second.group.leads() || third.group.leads());
+                Await.until("another member leads", () -> second.group.isLeader() || third.group.isLeader());
             } finally {
                 diskWorks.complete(true);
                 CodeInjectionForTesting.remove(LOG_WRITER_STARTS);
@@ -118,8 +120,8 @@ class ControlGroupTest {
         try (var removed = new TestMember(directory, members.get(0), members, ControlGroupTest::cutOff);
                 var second = new TestMember(directory, members.get(1), members, withoutFirst);
                 var third = new TestMember(directory, members.get(2), members, withoutFirst)) {
-            Await.until("another member leads", () -> second.group.leads() || third.group.leads());
-            second.group.keepOnly(members.subList(1, 3));
+            Await.until("another member leads", () -> second.group.isLeader() || third.group.isLeader());
+            second.group.keepOnlyMembers(members.subList(1, 3));
             assertFalse(removed.group.isRemoved());
 
             removed.network = _ -> {};
@@ -134,7 +136,7 @@ class ControlGroupTest {
     @Test
     void foundersWithTheSameIdCountOnce() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF, new HostAndPort("127:0:0:1", SELF.port())))) {
-            Await.until("it leads", member.group::leads);
+            Await.until("it leads", member.group::isLeader);
         }
     }
 
@@ -158,7 +160,7 @@ class ControlGroupTest {
             group.changeGroup(() -> group.startAlone("second"));
             assertThrows(IOException.class, () -> group.changeGroup(() -> group.startAlone("third")));
             assertTrue(group.selfAsPeer().belongsTo("second"));
-            Await.until("it leads", group::leads);
+            Await.until("it leads", group::isLeader);
             group.move(group::catchUp); // the recovery of the log keeps the id
         }
     }
@@ -172,20 +174,20 @@ class ControlGroupTest {
                 1);
         var elsewhere = new HostAndPort("elsewhere", 1);
         var member = new Peer("0", SELF);
-        for (int i = 0; i <= RaftTransport.MOVES_MAX; i++) {
-            transport.forgetMovesIfMany(() -> List.of(member));
-            transport.moved(new Peer(Integer.toString(i), elsewhere));
+        for (int i = 0; i <= RaftTransport.MOVED_ADDRESSES_MAX; i++) {
+            transport.pruneMovedAddresses(() -> List.of(member));
+            transport.updateAddress(new Peer(Integer.toString(i), elsewhere));
         }
-        assertEquals(elsewhere, transport.present(member).member());
-        assertEquals(SELF, transport.present(new Peer("1", SELF)).member());
+        assertEquals(elsewhere, transport.withCurrentAddress(member).address());
+        assertEquals(SELF, transport.withCurrentAddress(new Peer("1", SELF)).address());
     }
 
     /// The reply to an earlier attempt was lost, or another sentinel was accepted at the same time.
     @Test
-    void changeOfMembersThatAreOutdatedIsRefused() throws Exception {
+    void membershipChangeBasedOnOutdatedMembersIsRefused() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            Await.until("it leads", group::leads);
+            Await.until("it leads", group::isLeader);
             var outdated = List.of(Peer.founder(SELF), Peer.founder(new HostAndPort("127.0.0.1", 1)));
             assertThrows(IOException.class, () -> group.changeMembers(outdated, List.of(Peer.founder(SELF))));
         }
@@ -197,17 +199,17 @@ class ControlGroupTest {
     void restartedMemberLeadsOnlyWithTheCurrentState() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            Await.until("it leads", group::leads);
+            Await.until("it leads", group::isLeader);
 
             group.move(() -> {
                 group.suspend();
                 group.resume();
-                Await.until("it is elected", () -> group.leader().isPresent());
+                Await.until("it is elected", () -> group.leaderAddress().isPresent());
                 group.catchUp();
-                assertFalse(group.leads());
+                assertFalse(group.isLeader());
             });
 
-            Await.until("it leads again", group::leads);
+            Await.until("it leads again", group::isLeader);
         }
     }
 
@@ -217,13 +219,13 @@ class ControlGroupTest {
         var other = new HostAndPort("127.0.0.1", Ports.take());
         try (var leader = new TestMember(directory, SELF, List.of(SELF));
                 var proposer = new TestMember(directory, other, List.of(other))) {
-            Await.until("it leads", leader.group::leads);
+            Await.until("it leads", leader.group::isLeader);
             var requests = new AtomicInteger();
             proposer.network = _ -> {
                 assertEquals(1, requests.incrementAndGet(), "requests");
                 assertDoesNotThrow(() -> Thread.sleep(1_200));
             };
-            proposer.group.commitIn(Peer.founder(SELF), joining("a"));
+            proposer.group.commitInOtherGroup(Peer.founder(SELF), joining("a"));
             assertEquals(1, leader.group.state().sentinels().size());
         }
     }
@@ -254,16 +256,16 @@ class ControlGroupTest {
         try (var behind = new TestMember(directory, members.get(0), members, ControlGroupTest::cutOff);
                 var second = new TestMember(directory, members.get(1), members, withoutFirst);
                 var third = new TestMember(directory, members.get(2), members, withoutFirst)) {
-            Await.until("another one leads", () -> second.group.leads() || third.group.leads());
-            var leader = second.group.leads() ? second.group : third.group;
+            Await.until("another one leads", () -> second.group.isLeader() || third.group.isLeader());
+            var leader = second.group.isLeader() ? second.group : third.group;
             var successor = leader == second.group ? third.group : second.group;
             successor.catchUp();
             behind.network = _ -> {};
 
             var candidate = Await.resultOf(
                     "a majority answers",
-                    () -> behind.group.startElection(leader.self()).orElseThrow());
-            assertEquals(successor.self(), candidate);
+                    () -> behind.group.startElection(leader.selfAddress()).orElseThrow());
+            assertEquals(successor.selfAddress(), candidate);
         }
     }
 
@@ -275,7 +277,7 @@ class ControlGroupTest {
         }
         var home = directory.resolve("sentinel-" + SELF.port());
         Callable<Optional<Path>> check =
-                () -> LogCheck.damagedFile(home.resolve("raft"), home.resolve("sentinel.peer"));
+                () -> LogCheck.findDamagedFile(home.resolve("raft"), home.resolve("sentinel.peer"));
         assertEquals(Optional.empty(), check.call());
         List<Path> files;
         try (var paths = Files.walk(home)) {
@@ -339,7 +341,7 @@ class ControlGroupTest {
     void memberContinuesAfterAFullDiskHasEmptiedItsVote() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            Await.until("it leads", group::leads);
+            Await.until("it leads", group::isLeader);
             long term = group.term();
 
             synchronized (group) { // keeps the periodic check from resuming it first
@@ -347,7 +349,7 @@ class ControlGroupTest {
                 Files.write(RaftDirectory.voteFile(group.directory().groupDirectory()), new byte[0]);
             }
 
-            Await.until("it leads again", group::leads);
+            Await.until("it leads again", group::isLeader);
             assertTrue(group.term() > term);
         }
     }
@@ -367,7 +369,7 @@ class ControlGroupTest {
                 Files.move(hidden, log);
             }
 
-            Await.until("it has caught up", () -> group.leads() && !group.isBehind());
+            Await.until("it has caught up", () -> group.isLeader() && !group.isStateStale());
             assertEquals("first", group.state().sentinels().getFirst().getId());
         }
     }
@@ -419,7 +421,7 @@ class ControlGroupTest {
         };
         try (var _ = new TestMember(directory, other, members, neverAsk);
                 var candidate = new TestMember(directory, SELF, members, blockFirstVote)) {
-            Await.until("it leads", candidate.group::leads);
+            Await.until("it leads", candidate.group::isLeader);
             assertTrue(isBlocked.get());
         }
     }
@@ -479,7 +481,7 @@ class ControlGroupTest {
     void removedSentinelOfANodeCannotListItselfAgain() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            Await.until("it leads", group::leads);
+            Await.until("it leads", group::isLeader);
             var entry = SentinelEntry.newBuilder().setInNode(true).setHost(SELF.host());
 
             group.propose(ControlEntry.newBuilder()
@@ -493,7 +495,7 @@ class ControlGroupTest {
                     List.of("member"),
                     group.state().sentinels().stream().map(SentinelEntry::getId).toList());
 
-            group.announce(new HostAndPort(SELF.host(), 3));
+            group.setSelfAddress(new HostAndPort(SELF.host(), 3));
             group.propose(
                     ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(3)));
             assertEquals(List.of(entry.build()), group.state().sentinels(), "a member may change its address");
@@ -510,10 +512,10 @@ class ControlGroupTest {
 
     /// The log has the passwords of SENTINEL SET and the users of a cluster.
     @Test
-    void logIsClosedToOtherUsers() throws Exception {
+    void logIsNotReadableByOtherUsers() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            Await.until("it leads", group::leads);
+            Await.until("it leads", group::isLeader);
             group.commit(joining("a"));
         }
         var raft = directory.resolve("sentinel-" + SELF.port()).resolve("raft");

@@ -43,14 +43,14 @@ class EntryAdmissionTest {
             var entry = ControlEntry.newBuilder().setMerge(merge);
             try (var member = new TestMember(Path.of(arguments[0]), self, List.of(self));
                     var client = new GroupClient(new RaftTransport(member::channel, 10_000))) {
-                Await.until("it leads", member.group::leads);
+                Await.until("it leads", member.group::isLeader);
                 var members = List.of(Peer.founder(self));
-                client.submit(members, GroupClient.noChange());
+                client.submit(members, GroupClient.noOpEntry());
                 var kept = new ConcurrentLinkedQueue<byte[]>();
                 while (MeasuredHeap.hasRoom(-1 << 20)) {
                     kept.add(new byte[1 << 20]);
                 }
-                assertTrue(client.submit(members, GroupClient.noChange()).isSuccess(), "it adds no data");
+                assertTrue(client.submit(members, GroupClient.noOpEntry()).isSuccess(), "it adds no data");
 
                 var attempts = new AtomicInteger();
                 member.network = _ -> {

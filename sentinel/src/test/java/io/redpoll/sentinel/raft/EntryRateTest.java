@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 
 class EntryRateTest {
     @Test
-    void entriesWaitAfterABurstHoweverLongTheIdleTime() {
+    void burstIsLimitedEvenAfterALongIdleTime() {
         var nowNs = new AtomicLong();
         var rate = new EntryRate(100_000, nowNs::get);
         nowNs.addAndGet(TimeUnit.HOURS.toNanos(1));
-        assertTrue(rate.tryAdd(50_000));
-        assertFalse(rate.tryAdd(1));
+        assertTrue(rate.tryCharge(50_000));
+        assertFalse(rate.tryCharge(1));
         nowNs.addAndGet(TimeUnit.SECONDS.toNanos(1));
-        assertTrue(rate.tryAdd(1));
+        assertTrue(rate.tryCharge(1));
     }
 }

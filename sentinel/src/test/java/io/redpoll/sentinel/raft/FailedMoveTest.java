@@ -60,7 +60,7 @@ class FailedMoveTest {
             failHalfWay(group);
             group.suspend();
             group.resume();
-            Await.until("it is elected", () -> group.leader().isPresent());
+            Await.until("it is elected", () -> group.leaderAddress().isPresent());
 
             assertThrows(IOException.class, new LogRecovery(group, directory)::check);
 

@@ -60,7 +60,7 @@ class ForgedMessagesTest {
     void start(@TempDir Path directory) throws IOException {
         member = new TestMember(directory, self, List.of(self, leader));
         forger = new RaftTransport(member::channel, 30_000);
-        forger.moved(Peer.founder(self));
+        forger.updateAddress(Peer.founder(self));
     }
 
     @AfterEach
@@ -72,7 +72,7 @@ class ForgedMessagesTest {
     void entriesThatWouldStopTheMemberAreRefused() throws Exception {
         var withoutPort = members();
         withoutPort.getConfigurationEntryBuilder().getPeersBuilder(0).setAddress("nowhere");
-        var withoutClient = change(GroupClient.noChange());
+        var withoutClient = change(GroupClient.noOpEntry());
         withoutClient.getStateMachineLogEntryBuilder().setClientId(ByteString.copyFromUtf8("x"));
 
         assertRefused("empty entry", () -> append(0, LogEntryProto.newBuilder(), 0));
@@ -99,7 +99,7 @@ class ForgedMessagesTest {
 
     @Test
     void newPositionsOutsideTheLogAreLimited() throws IOException {
-        append(0, change(GroupClient.noChange()), -1);
+        append(0, change(GroupClient.noOpEntry()), -1);
         var positions = new LogPositions(member.group.division().getRaftServer(), 100 << 10);
 
         assertRefused("too many entries", () -> {
@@ -160,7 +160,7 @@ class ForgedMessagesTest {
         assertRefused("more entries", () -> {
             for (int i = 0; i < 10; i++) {
                 var follower = restartsAfterEach ? newAdmission() : first;
-                follower.append(request(i, entry, -1).toByteString().asReadOnlyByteBuffer());
+                follower.appendEntries(request(i, entry, -1).toByteString().asReadOnlyByteBuffer());
             }
         });
     }
@@ -192,8 +192,8 @@ class ForgedMessagesTest {
                 }));
         var request = request(0, members(), -1).toByteString();
 
-        assertRefused("the log is broken", () -> follower.append(request.asReadOnlyByteBuffer()));
-        assertRefused("more entries", () -> follower.append(request.asReadOnlyByteBuffer()));
+        assertRefused("the log is broken", () -> follower.appendEntries(request.asReadOnlyByteBuffer()));
+        assertRefused("more entries", () -> follower.appendEntries(request.asReadOnlyByteBuffer()));
     }
 
     private FollowerAdmission newAdmission() throws IOException {
@@ -215,7 +215,7 @@ class ForgedMessagesTest {
                 .setServersInNewConf(List.of())
                 .build();
         var request = new SetConfigurationRequest(
-                ClientId.randomId(), Peer.founder(self).raftId(), RaftIds.GROUP, 1, arguments);
+                ClientId.randomId(), Peer.founder(self).raftId(), RaftIds.GROUP_ID, 1, arguments);
         assertRefused("list of members", () -> forger.send(request, 30_000, 0));
     }
 
@@ -250,7 +250,7 @@ class ForgedMessagesTest {
             machine.event().notifyConfigurationChanged(1, i, list);
         }
 
-        Await.until("the restart", () -> member.group.isBehind() && !member.group.retainsMuchHeap());
+        Await.until("the restart", () -> member.group.isStateStale() && !member.group.retainsMuchHeap());
     }
 
     /// The snapshot and the log name different members for the same index.
@@ -273,7 +273,7 @@ class ForgedMessagesTest {
     @Test
     void entryFromBeforeTheTermOfASnapshotDoesNotStopTheMember() throws Exception {
         for (int i = 0; i <= 10; i++) {
-            append(i, change(GroupClient.noChange()), -1);
+            append(i, change(GroupClient.noOpEntry()), -1);
         }
         append(11, change(ControlEntry.newBuilder().setJoin(SentinelEntry.getDefaultInstance())), -1);
         append(
@@ -294,7 +294,7 @@ class ForgedMessagesTest {
     @ValueSource(ints = {0, 6_000})
     void memberRecoversFromASnapshotThatEndsBeforeItsLog(int furtherEntries) throws Exception {
         for (int i = 0; i <= 11; i++) {
-            append(i, change(GroupClient.noChange()), -1);
+            append(i, change(GroupClient.noOpEntry()), -1);
         }
         install(UUID.randomUUID().toString(), new byte[0]);
         var next =
@@ -326,7 +326,7 @@ class ForgedMessagesTest {
     void fewLargeEntriesCauseASnapshot() throws Exception {
         int entryBytes = 500 << 10;
         var entry = ControlEntry.newBuilder().setPart("x".repeat(entryBytes));
-        long count = LogCompaction.BYTES_MAX / entryBytes + 1;
+        long count = LogCompaction.SNAPSHOT_THRESHOLD_BYTES / entryBytes + 1;
         assertTrue(count < 1_000, "Ratis would take one by itself");
 
         for (long i = 0; i < count; i++) {
@@ -394,7 +394,7 @@ class ForgedMessagesTest {
 
     private RaftRpcRequestProto.Builder header() {
         return RaftRpcRequestProto.newBuilder()
-                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP.toByteString()))
+                .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP_ID.toByteString()))
                 .setRequestorId(Peer.founder(leader).raftId().toByteString())
                 .setReplyId(Peer.founder(self).raftId().toByteString());
     }

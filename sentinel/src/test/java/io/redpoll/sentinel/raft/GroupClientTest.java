@@ -39,7 +39,7 @@ class GroupClientTest {
 
         try (var client = new GroupClient(transport)) {
             var failure =
-                    assertThrows(IOException.class, () -> client.submit(List.of(peer(1)), GroupClient.noChange()));
+                    assertThrows(IOException.class, () -> client.submit(List.of(peer(1)), GroupClient.noOpEntry()));
 
             assertEquals(1 + GroupClient.UNKNOWN_LEADERS_MAX, asked.size());
             assertTrue(String.valueOf(failure.getMessage()).contains("unknown leaders"));
@@ -47,7 +47,7 @@ class GroupClientTest {
     }
 
     @Test
-    void attemptsEndWithTheCallThatHasCausedThem() {
+    void cancellingACallCancelsItsAttempts() {
         var caller = Context.ROOT.withCancellation();
         var attemptIsCancelled = new CompletableFuture<Boolean>();
         var transport = new RaftTransport(
@@ -62,7 +62,7 @@ class GroupClientTest {
         try (var client = new GroupClient(transport)) {
             assertThrows(
                     IOException.class,
-                    () -> caller.call(() -> client.submit(List.of(peer(1)), GroupClient.noChange())));
+                    () -> caller.call(() -> client.submit(List.of(peer(1)), GroupClient.noOpEntry())));
 
             assertTrue(attemptIsCancelled.isDone());
         }
@@ -78,14 +78,14 @@ class GroupClientTest {
         private final RaftReply reply;
 
         Follower(Peer leader) {
-            var self = RaftGroupMemberId.valueOf(peer(1).raftId(), RaftIds.GROUP);
+            var self = RaftGroupMemberId.valueOf(peer(1).raftId(), RaftIds.GROUP_ID);
             var refusal = RaftClientReply.newBuilder()
                     .setClientId(ClientId.randomId())
                     .setServerId(self)
                     .setException(new NotLeaderException(self, leader.toRaft(), List.of()))
                     .build();
             reply = RaftReply.newBuilder()
-                    .setReply(RaftTransport.bytes(ClientProtoUtils.toRaftClientReplyProto(refusal)))
+                    .setReply(RaftTransport.serialize(ClientProtoUtils.toRaftClientReplyProto(refusal)))
                     .build();
         }
 

@@ -39,7 +39,7 @@ class NewerEntryTest {
                 .setJoin(SentinelEntry.newBuilder().setId("s").setHost("h").setPort(1));
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            Await.until("it leads", group::leads);
+            Await.until("it leads", group::isLeader);
             assertTrue(group.propose(join).getAccepted());
             var refusal = group.propose(entry.clone());
             assertFalse(refusal.getAccepted());
@@ -56,21 +56,21 @@ class NewerEntryTest {
                 var request = RaftClientRequest.newBuilder()
                         .setClientId(ClientId.randomId())
                         .setServerId(server.getId())
-                        .setGroupId(RaftIds.GROUP)
+                        .setGroupId(RaftIds.GROUP_ID)
                         .setMessage(Message.valueOf(
                                 ByteString.copyFrom(entry.build().toByteArray())))
                         .setType(RaftClientRequest.writeRequestType())
                         .build();
                 var sending = new FutureTask<>(() -> server.submitClientRequest(request));
                 Thread.startVirtualThread(sending); // there may be no reply
-                Await.until("it has left the group", () -> !group.leads());
+                Await.until("it has left the group", () -> !group.isLeader());
             }
             assertEquals(1, group.state().sentinels().size());
         }
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
             Await.until("it has read its log", () -> group.state().sentinels().size() == 1);
-            assertFalse(group.leads());
+            assertFalse(group.isLeader());
         }
     }
 }

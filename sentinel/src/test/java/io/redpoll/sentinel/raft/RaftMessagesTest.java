@@ -26,16 +26,16 @@ class RaftMessagesTest {
                 .setRequestorId(ClientId.randomId().toByteString())
                 .setReplyId(ByteString.copyFromUtf8("leader"))
                 .getRaftGroupIdBuilder()
-                .setId(RaftIds.GROUP.toByteString());
+                .setId(RaftIds.GROUP_ID.toByteString());
         reply.getLeaderSteppingDownExceptionBuilder()
                 .setClassName(LeaderSteppingDownException.class.getName())
                 .setCause(ByteString.copyFrom(array));
 
-        var parsed = RaftMessages.clientReply(reply.build().toByteString().asReadOnlyByteBuffer());
+        var parsed = RaftMessages.parseClientReply(reply.build().toByteString().asReadOnlyByteBuffer());
         assertInstanceOf(LeaderSteppingDownException.class, parsed.getException());
 
         reply.getStateMachineExceptionBuilder().setStacktrace(ByteString.copyFrom(array));
-        assertFalse(RaftMessages.clientReply(reply.build().toByteString().asReadOnlyByteBuffer())
+        assertFalse(RaftMessages.parseClientReply(reply.build().toByteString().asReadOnlyByteBuffer())
                 .isSuccess());
     }
 
@@ -51,7 +51,7 @@ class RaftMessagesTest {
     void onlyKnownIdsAreAdmittedBeyondTheLimit() throws IOException {
         var ids = new RaftIds(1);
         ids.admit("first");
-        ids.add("own");
+        ids.addUnchecked("own");
         assertThrows(IOException.class, () -> ids.admit("second"));
         ids.admit("first");
         ids.admit("own");

@@ -78,7 +78,7 @@ class LoadHistoryTest {
         var figures = LongStream.range(0, HashSlot.COUNT).boxed().toList();
         var reply = SlotLoadsReply.newBuilder().addAllKeys(figures).addAllBytes(figures);
         var report = LoadHistory.Report.of(shard, reply.build());
-        assertEquals(1, report.own().getBytesCount());
+        assertEquals(1, report.ownLoads().getBytesCount());
         assertEquals(SLOT, history.add(Map.of(master, report), true).bytes()[SLOT]);
     }
 }

@@ -52,7 +52,7 @@ class RebalancePolicyTest {
 
     private SlotPlan look() {
         nowNs += lookNs;
-        return policy.look(shards(), loads.weights(), nowNs);
+        return policy.planMoves(shards(), loads.weights(), nowNs);
     }
 
     /// Runs the policy repeatedly, and applies its moves.
@@ -169,7 +169,7 @@ class RebalancePolicyTest {
     }
 
     @Test
-    void aboutAHundredMegabytesMoveAtOnce() {
+    void oneBatchMovesAboutAHundredMegabytes() {
         split(3);
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             loads.set(slot, 1000, 10_000_000, 0);
@@ -227,10 +227,10 @@ class RebalancePolicyTest {
         look();
         var plan = look();
 
-        assertEquals(plan, RebalancePolicy.fitting(plan, loads.bytes(), Map.of("master-0", 0L)));
+        assertEquals(plan, RebalancePolicy.stepsThatFit(plan, loads.bytes(), Map.of("master-0", 0L)));
         assertEquals(
                 plan.steps().subList(0, 10),
-                RebalancePolicy.fitting(plan, loads.bytes(), Map.of("master-1", 10_500L))
+                RebalancePolicy.stepsThatFit(plan, loads.bytes(), Map.of("master-1", 10_500L))
                         .steps());
     }
 }

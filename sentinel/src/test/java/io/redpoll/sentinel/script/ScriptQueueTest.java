@@ -47,8 +47,8 @@ class ScriptQueueTest {
             queue.add(shell("exec sleep 600"));
             Await.until(
                     "it waits for its second run",
-                    () -> queue.pending().stream().anyMatch(script -> script.runs() == 1 && !script.isRunning()));
-            assertTrue(queue.pending().getFirst().ms() > LONG.toMillis() / 2);
+                    () -> queue.pending().stream().anyMatch(script -> script.runCount() == 1 && !script.isRunning()));
+            assertTrue(queue.pending().getFirst().runOrWaitMs() > LONG.toMillis() / 2);
             assertTrue(told.getFirst().startsWith("-script-timeout /bin/sh "), told.toString());
         }
     }

@@ -60,7 +60,7 @@ class ControlStateTest {
     }
 
     @Test
-    void versionGrowsByOneWithEachChangeOfTheMapAndWithNoOther() {
+    void onlyMapChangesIncrementTheMapVersion() {
         accept(ControlEntry.newBuilder()
                 .setJoin(SentinelEntry.newBuilder().setId("s").setHost("h").setPort(1)));
         assertEquals(0, state.map().getVersion());
@@ -404,7 +404,7 @@ class ControlStateTest {
     }
 
     @Test
-    void formerAddressOfAMasterMakesNoAlias() {
+    void formerAddressOfAMasterDoesNotCreateAnAlias() {
         monitorNode("former", 7, 6379);
         accept(learn("former", 8, 6380));
         monitorNode("mymaster", 8, 6381);
@@ -414,7 +414,7 @@ class ControlStateTest {
     }
 
     @Test
-    void formerShardOfAMasterMakesNoAlias() {
+    void formerShardOfAMasterDoesNotCreateAnAlias() {
         monitorNode("former", 7, 6379);
         accept(learn("former", 8, 6380));
         monitorNode("mymaster", 8, 6380);

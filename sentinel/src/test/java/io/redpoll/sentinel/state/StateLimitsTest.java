@@ -98,7 +98,7 @@ class StateLimitsTest {
         }
         var entry = ControlEntry.newBuilder().setLearn(master).build();
         var monitoring = state.apply(monitor(number).build()).state();
-        if (LARGE.refusal(monitoring, entry).isPresent()) {
+        if (LARGE.leaderRefusal(monitoring, entry).isPresent()) {
             return false;
         }
         state = monitoring.apply(entry).state();
@@ -139,9 +139,9 @@ class StateLimitsTest {
         twoTargets.getMapBuilder().addMovesBuilder().setSlot(7);
 
         var refusal = Optional.of("the map has more than 16384 slots");
-        assertEquals(Optional.empty(), SMALL.overload(state.snapshot(), valid.build()));
-        assertEquals(refusal, SMALL.overload(state.snapshot(), twoOwners.build()));
-        assertEquals(refusal, SMALL.overload(state.snapshot(), twoTargets.build()));
+        assertEquals(Optional.empty(), SMALL.followerRefusal(state.snapshot(), valid.build()));
+        assertEquals(refusal, SMALL.followerRefusal(state.snapshot(), twoOwners.build()));
+        assertEquals(refusal, SMALL.followerRefusal(state.snapshot(), twoTargets.build()));
     }
 
     @Test
@@ -172,12 +172,13 @@ class StateLimitsTest {
                 forged -> forged.getMonitoredBuilder(0).getShardBuilder().addReplicas("d"),
                 forged -> forged.getMonitoredBuilder(0).getShardBuilder().addLeavingBuilder());
 
-        assertEquals(Optional.empty(), SMALL.overload(state.snapshot(), valid.build()));
+        assertEquals(Optional.empty(), SMALL.followerRefusal(state.snapshot(), valid.build()));
         for (var forgery : forgeries) {
             var forged = valid.build().toBuilder();
             forgery.accept(forged);
             assertEquals(
-                    Optional.of("the state would contradict itself"), SMALL.overload(state.snapshot(), forged.build()));
+                    Optional.of("the state would contradict itself"),
+                    SMALL.followerRefusal(state.snapshot(), forged.build()));
         }
     }
 
@@ -192,7 +193,8 @@ class StateLimitsTest {
 
         assertEquals(
                 Optional.of("the entry of a master is too large"),
-                SMALL.refusal(state, ControlEntry.newBuilder().setMerge(merge).build()));
+                SMALL.leaderRefusal(
+                        state, ControlEntry.newBuilder().setMerge(merge).build()));
     }
 
     @Test
@@ -218,11 +220,11 @@ class StateLimitsTest {
         var entry = ControlEntry.newBuilder()
                 .setProposal(Proposal.newBuilder().setCreate(create))
                 .build();
-        assertTrue(SMALL.refusal(state, entry).isPresent());
-        assertEquals(Optional.empty(), new StateLimits(140 << 20).refusal(state, entry));
+        assertTrue(SMALL.leaderRefusal(state, entry).isPresent());
+        assertEquals(Optional.empty(), new StateLimits(140 << 20).leaderRefusal(state, entry));
 
         var move = ControlEntry.newBuilder().setLocate(Locate.newBuilder().setNode(node(0).setHost("other")));
-        assertEquals(Optional.empty(), SMALL.refusal(state.apply(entry).state(), move.build()));
+        assertEquals(Optional.empty(), SMALL.leaderRefusal(state.apply(entry).state(), move.build()));
     }
 
     @Test
@@ -304,7 +306,7 @@ class StateLimitsTest {
 
         assertEquals(
                 Optional.of("the nodes would refuse the map: the ID of a master is too long"),
-                SMALL.refusal(
+                SMALL.leaderRefusal(
                         state, ControlEntry.newBuilder().setProposal(adopt).build()));
     }
 
@@ -320,8 +322,8 @@ class StateLimitsTest {
         var entry = ControlEntry.newBuilder().setProposal(adopt).build();
 
         var refusal = Optional.of("the state would contradict itself");
-        assertEquals(refusal, SMALL.refusal(state, entry));
-        assertEquals(refusal, SMALL.overload(entry), "on a follower");
+        assertEquals(refusal, SMALL.leaderRefusal(state, entry));
+        assertEquals(refusal, SMALL.followerRefusal(entry), "on a follower");
     }
 
     @Test
@@ -334,11 +336,11 @@ class StateLimitsTest {
 
         assertEquals(
                 Optional.of("the heap of the sentinels is too small for more nodes"),
-                SMALL.overload(ControlEntry.newBuilder().setMerge(merge).build()));
+                SMALL.followerRefusal(ControlEntry.newBuilder().setMerge(merge).build()));
     }
 
     @Test
-    void unknownSettingsDoNotAddUp() {
+    void unknownSettingsCannotAccumulateBeyondTheLimit() {
         var field = UnknownFieldSet.Field.newBuilder().addLengthDelimited(ByteString.copyFrom(new byte[600]));
         var settings = Settings.newBuilder()
                 .setUnknownFields(UnknownFieldSet.newBuilder()
@@ -348,10 +350,10 @@ class StateLimitsTest {
                 .setConfigure(Configure.newBuilder().setName("m").setSettings(settings))
                 .build();
 
-        assertEquals(Optional.empty(), SMALL.refusal(state, entry));
+        assertEquals(Optional.empty(), SMALL.leaderRefusal(state, entry));
         assertEquals(
                 Optional.of("too many settings are unknown to this sentinel"),
-                SMALL.refusal(state.apply(entry).state(), entry));
+                SMALL.leaderRefusal(state.apply(entry).state(), entry));
     }
 
     @Test
@@ -361,7 +363,7 @@ class StateLimitsTest {
             fields.mergeVarintField(number, 0);
         }
 
-        assertTrue(StateLimits.invalidField(
+        assertTrue(StateLimits.describeInvalidField(
                         node(0).setUnknownFields(fields.build()).build())
                 .isPresent());
     }
@@ -397,7 +399,7 @@ class StateLimitsTest {
         for (int i = 0; i < 100; i++) {
             var entry = entries.apply(i).build();
             assertTrue(StateLimits.addsData(entry));
-            if (SMALL.refusal(state, entry).isPresent()) {
+            if (SMALL.leaderRefusal(state, entry).isPresent()) {
                 return i;
             }
             state = state.apply(entry).state();

@@ -31,7 +31,7 @@ class StateMergeTest {
     }
 
     @Test
-    void votersOfStrictModeStayWhicheverGroupHasThem() throws IOException {
+    void strictModeVotersAreKeptFromEitherGroup() throws IOException {
         var strict = TextFormat.parse(STRICT, Merge.class).getMonitoredList();
         assertEquals(strict, merge(NEW, STRICT).snapshot().getMonitoredList());
         assertEquals(strict, merge(STRICT, NEW).snapshot().getMonitoredList());

@@ -147,7 +147,7 @@ class VoterChangeTest {
     }
 
     @Test
-    void withoutStrictModeOnlyARunningReplicaOfAMasterThatIsDownCannotLeaveAtOnce() {
+    void nonStrictRemovalIsRefusedOnlyForLiveReplicaOfDownMaster() {
         accept(report(0, 1, 2, 3));
         accept(replicate(4, 1));
         assertVoters(1, 1, 2, 3, 4);
@@ -175,7 +175,7 @@ class VoterChangeTest {
     }
 
     @Test
-    void replacedMasterLeavesAfterItsSuccessorHasConfirmedThat() {
+    void replacedMasterLeavesAfterItsSuccessorConfirms() {
         accept(markDown(1));
         accept(ControlEntry.newBuilder().setAdmit(node(5, 1)));
         accept(appoint(2));
@@ -198,7 +198,7 @@ class VoterChangeTest {
     @Test
     void masterWithAConflictingVotersVersionGetsAHigherOne() {
         accept(forget(2));
-        accept(shard().report(reply(1, 1, 3)
+        accept(shard().agreementEntry(reply(1, 1, 3)
                 .setVotersVersion(70)
                 .setNeedsNewVersion(true)
                 .build()));
@@ -227,7 +227,7 @@ class VoterChangeTest {
     }
 
     private void assertVoters(int votesNeeded, int... voters) {
-        assertEquals(ids(voters), shard().voters());
+        assertEquals(ids(voters), shard().voterIds());
         assertEquals(votesNeeded, shard().votesNeeded());
     }
 
@@ -247,7 +247,7 @@ class VoterChangeTest {
     }
 
     private ControlEntry.Builder report(int strictReplicas, int... holders) {
-        return shard().report(reply(strictReplicas, holders).build());
+        return shard().agreementEntry(reply(strictReplicas, holders).build());
     }
 
     private AgreeReply.Builder reply(int strictReplicas, int... holders) {
