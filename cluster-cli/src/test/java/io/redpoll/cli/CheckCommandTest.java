@@ -47,7 +47,7 @@ class CheckCommandTest {
     }
 
     @Test
-    void checkFindsASilentNode() {
+    void checkFindsAnUnresponsiveNode() {
         cluster.create();
         cluster.node(2).rpc.shutdownNow();
         assertEquals(1, cluster.run("", "check", cluster.at(0)));
@@ -98,7 +98,7 @@ class CheckCommandTest {
     }
 
     @Test
-    void checkFindsAMasterThatIsFull() {
+    void checkFindsAMasterThatIsOutOfMemory() {
         cluster.create();
         cluster.node(0).info = """
                 maxclients:100
@@ -160,7 +160,7 @@ class CheckCommandTest {
     }
 
     @Test
-    void checkFindsANodeThatSendsClientsElsewhere() {
+    void checkFindsANodeThatRedirectsClientsWrongly() {
         cluster.create();
         cluster.node(3).slots = List.of(FakeCluster.route(0, 16383, cluster.node(0)));
         assertEquals(1, cluster.run("", "check", cluster.at(0)));
@@ -186,7 +186,7 @@ class CheckCommandTest {
     }
 
     @Test
-    void checkDoesNotTakeARefusedLoginForASilentSentinel() {
+    void checkDistinguishesRefusedLoginFromUnresponsiveSentinel() {
         cluster.create();
         cluster.runSentinelsIn();
         cluster.sentinel.refusal = "NOPERM Not for this user";

@@ -276,7 +276,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void aNodeWithoutAClusterIsNotTakenForASentinel() {
+    void nodeWithoutAClusterIsNotMistakenForASentinel() {
         cluster.node(0).sentinels = "";
         assertEquals(1, cluster.run("", "info", cluster.at(0)));
         assertTrue(cluster.screen.contains("there is no cluster yet"), cluster.screen);

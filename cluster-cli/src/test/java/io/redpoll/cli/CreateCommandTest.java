@@ -73,7 +73,7 @@ class CreateCommandTest {
     }
 
     @Test
-    void createRefusesANodeWithoutSentinelsBesideOthers() {
+    void createRefusesAMixOfNodesWithAndWithoutSentinels() {
         cluster.node(1).sentinels = "";
         assertEquals(1, cluster.run("", "create", cluster.at(0), cluster.at(1), "--yes"));
         assertTrue(cluster.screen.contains(cluster.at(1) + " knows no sentinels"), cluster.screen);
@@ -159,7 +159,7 @@ class CreateCommandTest {
     }
 
     @Test
-    void createDoesNotWaitForMoreSentinelsInTwoNodes() {
+    void createWithTwoNodesDoesNotWaitForMoreSentinels() {
         cluster.sentinel.onProposal = proposal -> {
             var reply = cluster.applyCreation(proposal);
             cluster.runSentinelsIn(0);
@@ -172,7 +172,7 @@ class CreateCommandTest {
     }
 
     @Test
-    void createIfAbsentMakesTheFirstClusterOnly() {
+    void createIfAbsentDoesNotCreateASecondCluster() {
         assertEquals(
                 0,
                 cluster.run("", "create", "--if-absent", cluster.at(0), cluster.at(1), "--yes"),

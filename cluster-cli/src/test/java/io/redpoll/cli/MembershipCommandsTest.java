@@ -183,7 +183,7 @@ class MembershipCommandsTest {
     }
 
     @Test
-    void removeWaitsUntilTheNodeRedirectsNoMoreClients() {
+    void removeWaitsUntilTheNodeStopsRedirectingClients() {
         cluster.create();
         var leaving = cluster.node(2);
         leaving.info = "errorstat_ASK:count=3\nerrorstat_MOVED:count=1";

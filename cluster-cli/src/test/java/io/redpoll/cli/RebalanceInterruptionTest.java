@@ -95,7 +95,7 @@ class RebalanceInterruptionTest {
     }
 
     @BeforeEach
-    void makeCluster() {
+    void createCluster() {
         sentinel.map = map("0-8191 8192-16383 -");
         for (var master : List.of(first, second, third)) {
             master.node.sentinels = sentinel.address().displayText();
@@ -153,7 +153,7 @@ class RebalanceInterruptionTest {
 
     /// For instance, slots that an earlier run of the same command had started to move before it was killed.
     @Test
-    void slotsThatAreMovingAlreadyComeFirst() {
+    void slotsAlreadyInMigrationAreMovedFirst() {
         first.begin("other", "5461-8191", third.node.id());
         first.onLook = () -> {
             first.end("other", "success");

@@ -141,7 +141,7 @@ class AddressChangeTest {
     }
 
     @Test
-    void allMachinesGetOtherAddressesAtOnce(LocalServers servers) throws Exception {
+    void clusterSurvivesAllAddressesChangingAtOnce(LocalServers servers) throws Exception {
         for (var node : create(servers)) {
             servers.server(node).kill();
         }
@@ -149,7 +149,7 @@ class AddressChangeTest {
     }
 
     @Test
-    void machinesGetOtherAddressesOneAfterTheOther(LocalServers servers) throws Exception {
+    void clusterSurvivesAddressesChangingOneByOne(LocalServers servers) throws Exception {
         var nodes = new ArrayList<>(create(servers));
         for (int machine = 0; machine < NODES; machine++) {
             servers.server(nodes.get(machine)).kill();

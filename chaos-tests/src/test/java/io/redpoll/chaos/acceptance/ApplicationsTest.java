@@ -27,38 +27,38 @@ class ApplicationsTest {
     private static final Duration LIMIT = Duration.ofMinutes(2);
 
     @Test
-    void exercisesOfACourse(LocalServers servers) throws Exception {
+    void courseExercisesPass(LocalServers servers) throws Exception {
         python("exercises.py", servers.startNode());
     }
 
     @Test
-    void locksOfRedisPyAndRedlock(LocalServers servers) throws Exception {
+    void redisPyAndRedlockLocksWork(LocalServers servers) throws Exception {
         python("locks.py", servers.startNode(), servers.startNode(), servers.startNode());
     }
 
     @Test
-    void sessionsOfFlask(LocalServers servers) throws Exception {
+    void flaskSessionsWork(LocalServers servers) throws Exception {
         python("sessions.py", servers.startNode());
     }
 
     @Test
-    void jobsOfRq(LocalServers servers) throws Exception {
+    void rqJobsWork(LocalServers servers) throws Exception {
         python("jobs.py", servers.startNode());
     }
 
     @Test
     @Rotates
-    void tasksOfCelery(LocalServers servers) throws Exception {
+    void celeryTasksWork(LocalServers servers) throws Exception {
         python("tasks.py", servers.startNode());
     }
 
     @Test
-    void cachesOfDjango(LocalServers servers) throws Exception {
+    void djangoCachesWork(LocalServers servers) throws Exception {
         python("caches.py", servers.startNode());
     }
 
     @Test
-    void queuesOfBullMq(LocalServers servers) throws Exception {
+    void bullMqQueuesWork(LocalServers servers) throws Exception {
         run("node", "queues.mjs", servers.startNode());
     }
 

@@ -102,7 +102,7 @@ class BackupTest {
     /// The cancelled move leaves the old value in the other shard.
     @Test
     @Rotates
-    void valuesOfASlotsOwnerAreRestored(LocalServers servers) throws Exception {
+    void restorePrefersSlotOwnersValueOverStaleCopy(LocalServers servers) throws Exception {
         var cluster = cluster(servers, 2);
         create(cluster);
         var key = "{b}moved"; // in slot 3300, of the first shard

@@ -59,7 +59,7 @@ class ChartTest {
 
     @ParameterizedTest
     @MethodSource("examples")
-    void kubernetesKnowsAllFields(Path values) throws Exception {
+    void manifestsHaveOnlyValidKubernetesFields(Path values) throws Exception {
         var objects = objects(rendered("--values", values.toString()));
         assertTrue(objects.size() > 5, objects.toString());
         for (var object : objects) {
@@ -238,7 +238,7 @@ class ChartTest {
     /// OpenShift refuses pods that choose their user or groups.
     @ParameterizedTest
     @MethodSource("examples")
-    void openShiftChoosesTheUser(Path values) throws IOException {
+    void podsSetNoUserOrGroupOnOpenShift(Path values) throws IOException {
         var options = List.of("--values", values.toString(), "--api-versions", "security.openshift.io/v1");
         for (var object : objects(rendered(options.toArray(String[]::new)))) {
             for (var context : object.findValues("securityContext")) {
@@ -251,7 +251,7 @@ class ChartTest {
 
     @ParameterizedTest
     @MethodSource("examples")
-    void podsUseOptionsThatClusterCliHas(Path values) throws IOException {
+    void podsUseOnlyExistingClusterCliOptions(Path values) throws IOException {
         for (var object : objects(rendered("--values", values.toString()))) {
             for (var arguments : object.findValues("args")) {
                 var calls =

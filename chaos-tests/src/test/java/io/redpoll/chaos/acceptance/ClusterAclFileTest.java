@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Rotates
 class ClusterAclFileTest {
     @Test
-    void usersFollowConcurrentCommandsAndTheEditedFile(@TempDir Path directory) throws Exception {
+    void usersStayInSyncAfterConcurrentCommandsAndFileEdit(@TempDir Path directory) throws Exception {
         var file = Files.writeString(directory.resolve("users.acl"), "user app on >old +@all\n");
         try (var cluster = new LocalProcesses("acl-file", 1, "--aclfile", file.toString())) {
             cluster.tolerateStalls();

@@ -27,7 +27,7 @@ class ClusterClientsTest {
     private static final int KEYS = 500;
 
     @Test
-    void jedis(ClusterUnderTest cluster) {
+    void jedisWorksWithCluster(ClusterUnderTest cluster) {
         var seed = cluster.nodes().getLast();
         try (var client = redis.clients.jedis.RedisClusterClient.create(new HostAndPort(seed.host(), seed.port()))) {
             for (int i = 0; i < KEYS; i++) {
@@ -49,7 +49,7 @@ class ClusterClientsTest {
     }
 
     @Test
-    void lettuce(ClusterUnderTest cluster) throws Exception {
+    void lettuceWorksWithCluster(ClusterUnderTest cluster) throws Exception {
         var client =
                 RedisClusterClient.create("redis://" + cluster.nodes().getLast().address());
         try (var connection = client.connect()) {
@@ -75,7 +75,7 @@ class ClusterClientsTest {
 
     @Test
     @Needs(OTHER_PROGRAMS)
-    void redisPy(ClusterUnderTest cluster) {
+    void redisPyWorksWithCluster(ClusterUnderTest cluster) {
         var seed = cluster.nodes().getLast();
         var outcome =
                 Programs.run(Duration.ofSeconds(30), "/usr/bin/python3", "-c", """

@@ -37,7 +37,7 @@ class ClusterCommandsTest {
     }
 
     @BeforeEach
-    void fooAndBarAreThere() throws IOException {
+    void setFooAndBar() throws IOException {
         assertEquals("OK", Wire.ask(masterOfFoo, "SET", "foo", "1"));
         assertEquals("OK", Wire.ask(masterOfBar, "SET", "bar", "2"));
     }
@@ -55,7 +55,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void aKeyOfAnotherShardIsMoved() throws IOException {
+    void keyOfAnotherShardGetsMovedRedirect() throws IOException {
         assertEquals("MOVED 5061 " + masterOfBar.address(), error(masterOfFoo, "GET", "bar"));
         assertEquals("MOVED 5061 " + masterOfBar.address(), error(masterOfFoo, "SET", "bar", "x"));
         assertEquals("MOVED 12182 " + masterOfFoo.address(), error(masterOfBar, "DEL", "foo"));
@@ -103,7 +103,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void theSlotsMapNamesMastersAndReplicas() throws IOException {
+    void clusterSlotsListsMastersAndReplicas() throws IOException {
         int slots = 0;
         for (var range : list(cluster.nodes().getFirst(), "CLUSTER", "SLOTS")) {
             var parts = assertInstanceOf(List.class, range);
@@ -126,7 +126,7 @@ class ClusterCommandsTest {
     }
 
     @Test
-    void theShardsNameTheirNodesByRoleAndHealth() throws IOException {
+    void clusterShardsListsRoleAndHealthOfNodes() throws IOException {
         var shards = list(cluster.nodes().getFirst(), "CLUSTER", "SHARDS");
         assertEquals(3, shards.size());
         for (var shard : shards) {

@@ -89,7 +89,7 @@ class ClusterFailoverTest {
     }
 
     @Test
-    void theOperatorMovesAMasterWithoutAnError(ClusterUnderTest cluster) throws Exception {
+    void manualFailoverCausesNoError(ClusterUnderTest cluster) throws Exception {
         var master = cluster.masterOf(FOO);
         var replica = cluster.replicasOf(master).getFirst();
         try (var writer = new SteadyWriter(jedis(cluster, master), "foo")) {

@@ -46,7 +46,7 @@ class ClusterUsersTest {
     @Test
     @Needs(CLUSTER)
     @Rotates
-    void withoutSentinelsUsersStayAsTheyAre(ClusterUnderTest cluster) throws Exception {
+    void usersCannotChangeWithoutSentinels(ClusterUnderTest cluster) throws Exception {
         var node = cluster.masters().getFirst();
         var replica = cluster.replicasOf(node).getFirst();
         assertEquals("OK", Wire.ask(node, "ACL", "SETUSER", "app", "on", ">secret", "~*", "+get"));

@@ -112,7 +112,7 @@ class ConsoleTest {
     }
 
     @Test
-    void namesAndValuesAreNeverHtml(ClusterUnderTest cluster) throws IOException {
+    void namesAndValuesAreNotRenderedAsHtml(ClusterUnderTest cluster) throws IOException {
         set(cluster, HOSTILE, HOSTILE + "</textarea><script>document.title='hacked'</script>");
         set(cluster, "<b>\"'&lt;\0", "binary");
         open(cluster);
@@ -286,7 +286,7 @@ class ConsoleTest {
     /// A process that is stopped keeps its connections, as a machine without power does.
     @Test
     @Rotates
-    void aSilentNodeDelaysNoPage(LocalProcesses cluster) throws Exception {
+    void unresponsiveNodeDoesNotDelayPages(LocalProcesses cluster) throws Exception {
         openWithoutHistory(cluster);
         awaitText("The cluster is healthy");
         var master = cluster.masters().getFirst();
@@ -308,7 +308,7 @@ class ConsoleTest {
     }
 
     @Test
-    void pagesOfOtherSitesAreRefused(ClusterUnderTest cluster) throws Exception {
+    void crossSiteRequestsAreRefused(ClusterUnderTest cluster) throws Exception {
         open(cluster);
         awaitText("The cluster is healthy");
         var url = URI.create(browser().getCurrentUrl()).resolve("/api/session");
@@ -344,7 +344,7 @@ class ConsoleTest {
     }
 
     @Test
-    void anOldStateIsNotCalledHealthy(ClusterUnderTest cluster) throws IOException {
+    void staleStateIsNotShownAsHealthy(ClusterUnderTest cluster) throws IOException {
         open(cluster);
         awaitText("The cluster is healthy");
         stopConsole();

@@ -113,7 +113,7 @@ class ImportTest {
     /// The writer extends the expiry of keys before they are copied, and renames lists to other slots.
     @Test
     @Rotates
-    void followsAWriterIntoACluster(LocalServers servers) throws Exception {
+    void importIntoClusterFollowsOngoingWrites(LocalServers servers) throws Exception {
         var target = servers.startNode("--cluster-enabled", "yes", "--save", "");
         assertEquals("OK", Wire.ask(target, "CLUSTER", "ADDSLOTSRANGE", "0", "16383"));
         Await.until("the cluster serves", WAIT_MAX, () -> "OK".equals(Wire.ask(target, "SET", "before", "1")));

@@ -42,7 +42,7 @@ class JavaFrameworksTest {
     }
 
     @Test
-    void locksOfRedissonAreExclusiveAndReentrant(LocalServers servers) throws Exception {
+    void redissonLocksAreExclusiveAndReentrant(LocalServers servers) throws Exception {
         var redisson = redisson(servers.startNode());
         try {
             var inside = new AtomicInteger();
@@ -96,7 +96,7 @@ class JavaFrameworksTest {
     }
 
     @Test
-    void limitersAndCollectionsOfRedisson(LocalServers servers) throws Exception {
+    void redissonLimitersAndCollectionsWork(LocalServers servers) throws Exception {
         var redisson = redisson(servers.startNode());
         try {
             var semaphore = redisson.getSemaphore("permits");
@@ -139,7 +139,7 @@ class JavaFrameworksTest {
     /// Deprecated, but still widely used.
     @Test
     @SuppressWarnings("deprecation")
-    void delayedQueuesOfRedisson(LocalServers servers) throws Exception {
+    void redissonDelayedQueuesWork(LocalServers servers) throws Exception {
         var redisson = redisson(servers.startNode());
         try {
             var queue = redisson.<String>getBlockingQueue("queue");
@@ -153,7 +153,7 @@ class JavaFrameworksTest {
     }
 
     @Test
-    void scriptsOfSpringData(LocalServers servers) throws Exception {
+    void springDataScriptsWork(LocalServers servers) throws Exception {
         var node = servers.startNode();
         var connections = new LettuceConnectionFactory(node.host(), node.port());
         connections.afterPropertiesSet();

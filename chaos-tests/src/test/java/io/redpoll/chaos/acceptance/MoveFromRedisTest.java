@@ -26,7 +26,7 @@ class MoveFromRedisTest {
     private static final String SENTINEL = "exec redis-sentinel sentinel.conf";
 
     @Test
-    void nodesAndThenSentinelsAreReplacedAndEachKindOfSentinelFailsOver() throws IOException {
+    void failoverWorksWhileRedisNodesAndSentinelsAreReplaced() throws IOException {
         try (var installation = new Installation("MoveFromRedisTest", HOSTS.size(), Installation.CLIENT_PORTS)) {
             var administrator = new Administrator(installation, "--pass secret", "");
             startRedis(installation, administrator);

@@ -74,7 +74,7 @@ class PlainNodesTest {
 
     @Test
     @Rotates
-    void clusterSurvivesItsFirstNodeAsSoonAsRedisCliHasCreatedIt(LocalServers servers) throws Exception {
+    void firstNodeFailsOverRightAfterRedisCliCreate(LocalServers servers) throws Exception {
         var nodes = startNodes(servers, 6);
         var create = new ArrayList<>(List.of("create", "--cluster-replicas", "1", "--cluster-yes"));
         nodes.forEach(node -> create.add(node.address()));
@@ -101,7 +101,7 @@ class PlainNodesTest {
 
     @Test
     @Rotates
-    void clusterSurvivesItsFirstNodeAsSoonAsClusterCliHasCreatedIt(LocalServers servers) throws Exception {
+    void firstNodeFailsOverRightAfterClusterCliCreate(LocalServers servers) throws Exception {
         var nodes = startNodes(servers, 3);
         var create = new ArrayList<>(List.of("create", "--replicas", "2", "--yes"));
         nodes.forEach(node -> create.add(node.address()));
@@ -112,7 +112,7 @@ class PlainNodesTest {
 
     @Test
     @Rotates
-    void nodeServesAloneAndIsReplacedAsSoonAsTwoMoreHaveJoinedByHand(LocalServers servers) throws Exception {
+    void singleNodeServesAndFailsOverOnceTwoMoreJoin(LocalServers servers) throws Exception {
         var nodes = startNodes(servers, 3);
         var node = nodes.getFirst();
         assertEquals("OK", Wire.ask(node, "CLUSTER", "ADDSLOTSRANGE", "0", "16383"));

@@ -31,7 +31,7 @@ class RefusedMasterTest {
     }
 
     @Test
-    void theReplicaKeepsItsKeyAndFollowsWithAnEmptyDirectory() throws Exception {
+    void replicaRefusesEmptyMasterUntilItsDirectoryIsCleared() throws Exception {
         try (var cluster = new LocalProcesses("refused", 1)) {
             cluster.start();
             var master = cluster.masterOf(0);

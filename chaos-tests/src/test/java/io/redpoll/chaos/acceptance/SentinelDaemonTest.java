@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Needs(PROCESS)
 class SentinelDaemonTest {
     @Test
-    void theCommandReturnsAndTheSentinelStays(@TempDir Path directory) throws Exception {
+    void daemonizedSentinelKeepsRunningAfterCommandReturns(@TempDir Path directory) throws Exception {
         int port = Ports.take(1);
         var pidFile = directory.resolve("sentinel.pid");
         var file = Files.writeString(directory.resolve("sentinel.conf"), """

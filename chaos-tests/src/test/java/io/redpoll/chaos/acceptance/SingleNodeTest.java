@@ -78,7 +78,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void keepsNothingWithoutAFile(LocalServers servers) throws Exception {
+    void keepsNoDataWithoutPersistence(LocalServers servers) throws Exception {
         var node = servers.startNode("--save", "");
         assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
         terminate(servers, node);

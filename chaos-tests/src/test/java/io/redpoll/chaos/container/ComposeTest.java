@@ -63,7 +63,7 @@ class ComposeTest {
             .ifPresent(failure -> failure.addSuppressed(new AssertionError(compose("logs", "--tail", "100"))));
 
     @AfterEach
-    void down() {
+    void composeDown() {
         compose("down", "--volumes", "--timeout", "1");
     }
 
@@ -188,7 +188,7 @@ class ComposeTest {
                     .filter(line -> line.contains("Created a cluster"))
                     .count();
             assertEquals(1, created);
-            down();
+            composeDown();
         }
     }
 

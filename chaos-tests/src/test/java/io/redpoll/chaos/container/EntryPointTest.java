@@ -145,7 +145,7 @@ class EntryPointTest {
     }
 
     @Test
-    void aDirectoryWithoutPermissionIsNamed() throws IOException {
+    void errorNamesDirectoryWithoutPermission() throws IOException {
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         var outcome =
                 Docker.run("run", "--rm", "--user", "12345:12345", "--volume", directory + ":/data", Docker.image());
@@ -164,7 +164,7 @@ class EntryPointTest {
 
     /// Otherwise the node would start empty beside its data, and write to an anonymous volume.
     @Test
-    void aVolumeOfBitnamisImageIsNotIgnored() {
+    void bitnamiVolumeIsNotIgnored() {
         var outcome = Docker.run("run", "--rm", "--tmpfs", "/bitnami/redis/data", Docker.image());
         assertEquals(new Programs.Outcome(1, """
                 Nothing reads /bitnami/redis here: mount the directory with the data at /data, \

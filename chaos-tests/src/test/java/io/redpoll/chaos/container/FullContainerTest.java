@@ -64,7 +64,7 @@ class FullContainerTest {
 
     /// The raised limit is gone after the restart, so these hashes are loaded as tables, which take more memory.
     @Test
-    void startsAgainWithDataThatGrowsInALoad() throws IOException {
+    void restartsWhenDataNeedsMoreMemoryAfterLoading() throws IOException {
         try (var node = start(256)) {
             String keys;
             try (var client = node.awaitServer("secret").client("secret")) {

@@ -75,7 +75,7 @@ class ImageTest {
     }
 
     @Test
-    void theProgramsThatCheckFilesHaveTheNamesOfRedis() throws Exception {
+    void fileCheckToolsHaveRedisNames() throws Exception {
         try (var container = Container.start(List.of(), "--appendonly", "yes")) {
             container.awaitServer("");
             try (var client = container.client("")) {

@@ -35,7 +35,7 @@ class UnixSocketTest {
             """;
 
     @Test
-    void clientThatKeepsRepliesInPipesGetsNoNodeKilled(@TempDir Path shared) throws IOException {
+    void nodeSurvivesClientThatKeepsRepliesInPipes(@TempDir Path shared) throws IOException {
         Files.setPosixFilePermissions(shared, PosixFilePermissions.fromString("rwxrwxrwx"));
         var socket = shared.resolve("socket").toString();
         var options = List.of("--memory=256m", "--memory-swap=256m", "--volume=" + shared + ":" + shared);

@@ -12,7 +12,7 @@ class AppendCheckerTest {
     private final AppendHistory history = new AppendHistory();
 
     @BeforeEach
-    void oneWriterAppendedFive() {
+    void appendFiveElements() {
         history.add("a", "1", Outcome.REPLICATED);
         history.add("a", "2", Outcome.ACKNOWLEDGED);
         history.add("a", "3", Outcome.UNKNOWN);

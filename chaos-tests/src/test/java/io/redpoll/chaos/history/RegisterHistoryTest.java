@@ -21,7 +21,7 @@ class RegisterHistoryTest {
     }
 
     @Test
-    void anOrdinaryHistoryIsFine() {
+    void validHistoryIsAccepted() {
         read(null);
         write("1");
         read("1");

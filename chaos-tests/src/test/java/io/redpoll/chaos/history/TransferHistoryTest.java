@@ -17,7 +17,7 @@ class TransferHistoryTest {
     }
 
     @Test
-    void anOrdinaryHistoryIsFine() {
+    void validHistoryIsAccepted() {
         read(0L, 0L, 0L);
         history.transfer().answered(1);
         read(1L, -6L, 5L);
@@ -25,7 +25,7 @@ class TransferHistoryTest {
     }
 
     @Test
-    void aPartOfATransactionIsFound() {
+    void partiallyAppliedTransactionIsFound() {
         history.transfer();
         read(0L, -6L, 5L);
         assertViolations("not atomic: the sum of the balances [0, -6, 5] is -1");

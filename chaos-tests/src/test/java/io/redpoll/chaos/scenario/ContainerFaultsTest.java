@@ -49,12 +49,12 @@ class ContainerFaultsTest {
     }
 
     @BeforeEach
-    void isHealthy() {
+    void awaitHealthyCluster() {
         cluster.awaitHealth(RECOVERY);
     }
 
     @Test
-    void allContainersGetOtherAddresses() throws Exception {
+    void clusterSurvivesNewAddressesOfAllContainers() throws Exception {
         try (var writers = new AppendingWriters(cluster.nodes().getFirst(), WRITERS, history)) {
             writers.awaitWrites(WRITES, "before the stop");
             writers.stop();

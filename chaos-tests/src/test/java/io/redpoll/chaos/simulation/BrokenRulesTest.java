@@ -44,7 +44,7 @@ class BrokenRulesTest {
     }
 
     @BeforeEach
-    void rememberName(TestInfo test) {
+    void rememberTestName(TestInfo test) {
         name = test.getDisplayName();
     }
 
@@ -79,7 +79,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void promisesAreNotFsynced() {
+    void detectsPromisesWithoutFsync() {
         assertFound(896, new Interference() {
             @Override
             boolean isDeceptive(Path file) {
@@ -89,7 +89,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void theLongestJournalWinsWhateverItsEpoch() {
+    void detectsElectingLongestJournalOfOlderEpoch() {
         assertFound(45, new Interference() {
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
@@ -102,7 +102,7 @@ class BrokenRulesTest {
 
     /// A node with an empty directory has a new id and no vote anyway. So this one loses only its journal.
     @Test
-    void nodesWithoutAllDataVoteAndArePromoted() {
+    void detectsVotingAndPromotionWithoutAllData() {
         assertFound(491, new Interference() {
             @Override
             void beforeStart(SimulatedDisk disk) {
@@ -117,7 +117,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void electionsWaitForTooFewNodes() {
+    void detectsElectionWithTooFewNodes() {
         assertFound(37, new Interference() {
             @Override
             Shard electing(Shard stored) {
@@ -128,7 +128,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void votersAreRemovedWithoutAskingTheMaster() {
+    void detectsVoterRemovalWithoutAskingMaster() {
         assertFound(216, new Interference() {
             @Override
             @Nullable
@@ -145,7 +145,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void votersChangeBeforeTheReplicasHaveAllWrites() {
+    void detectsVoterChangeBeforeReplicasCatchUp() {
         assertFound(207, new Interference() {
             @Override
             AgreeReply agree(AgreeReply sent, Shard shard) {
@@ -155,7 +155,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void outdatedRepliesOfTheMasterChangeTheVoters() {
+    void detectsVoterChangeOnOutdatedMasterReply() {
         assertFound(57, new Interference() {
             @Override
             ControlEntry entry(ControlEntry sent, ControlState state) {
@@ -171,7 +171,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void readsAreAnsweredWithoutAskingTheReplicas() {
+    void detectsReadsWithoutAskingReplicas() {
         assertFound(15, new Interference() {
             @Override
             Ack ack(Ack sent) {
@@ -183,7 +183,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void repliesDoNotWaitForReplicas() {
+    void detectsRepliesThatDoNotWaitForReplicas() {
         assertFound(22, new Interference() {
             @Override
             Ack ack(Ack sent) {
@@ -197,7 +197,7 @@ class BrokenRulesTest {
 
     /// The record that begins an epoch is the no-op. Elections see the journals as they would be without such records.
     @Test
-    void newMastersWriteNoNoOp() {
+    void detectsNewMasterSkippingNoOp() {
         assertFound(209, new Interference() {
             @Override
             PromiseReply promise(PromiseReply sent, EpochTable history) {
@@ -218,7 +218,7 @@ class BrokenRulesTest {
 
     /// The master checks its lease at the beginning of an iteration of the event loop, and not after each read.
     @Test
-    void theLeaseIsCheckedBeforeTheRead() {
+    void detectsLeaseCheckedBeforeRead() {
         assertFound(26, new Interference() {
             @Override
             MonotonicClock gateClock(Machine machine) {
@@ -229,7 +229,7 @@ class BrokenRulesTest {
 
     /// A replica of a new master removes all writes of earlier epochs, and not only those that the master lacks.
     @Test
-    void replicasTruncateTooFar() {
+    void detectsReplicasTruncatingTooFar() {
         assertFound(178, new Interference() {
             @Override
             Welcome welcome(Welcome sent, Hello hello) {
@@ -244,7 +244,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void replicasIgnoreTheEpochThatTheyPromised() {
+    void detectsReplicasIgnoringPromisedEpoch() {
         assertFound(494, new Interference() {
             @Override
             boolean keepsStreamAfterPromise() {
@@ -254,7 +254,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void aFailedFsyncIsRetried() {
+    void detectsRetryOfFailedFsync() {
         assertFound(745, new Interference() {
             @Override
             boolean retriesFsync() {
@@ -264,7 +264,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void aDamagedJournalIsCutAtTheDamage() {
+    void detectsTruncationOfDamagedJournal() {
         assertFound(1340, new Interference() {
             @Override
             void beforeStart(SimulatedDisk disk) {

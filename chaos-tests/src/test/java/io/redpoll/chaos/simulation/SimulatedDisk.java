@@ -216,7 +216,7 @@ final class SimulatedDisk implements Disk {
     }
 
     @Override
-    public DiskFile append(Path path) throws IOException {
+    public DiskFile openForAppend(Path path) throws IOException {
         operate();
         if (!names.containsKey(path)) {
             var file = new File();

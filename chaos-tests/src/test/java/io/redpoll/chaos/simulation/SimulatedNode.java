@@ -236,7 +236,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     // Called by [ShardRole] when the role changes.
 
     @Override
-    public long keys() {
+    public long keyCount() {
         return data.size();
     }
 
@@ -256,7 +256,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public void caughtUp(boolean is) {
+    public void setCaughtUp(boolean is) {
         caughtUp = is;
     }
 
@@ -264,32 +264,32 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     public void holdCommands() {}
 
     @Override
-    public void elected() {}
+    public void onElected() {}
 
     @Override
-    public void promised() {}
+    public void onEpochPromised() {}
 
     @Override
     public void awaitWrites() {}
 
     @Override
-    public void masterPeriodEnded(long masterPeriod, String reason) {
+    public void onMasterPeriodEnded(long masterPeriod, String reason) {
         gate.onSteppedDown(masterPeriod, true);
         served.forEach(connection -> connection.end(reason));
     }
 
     @Override
-    public void beforeEpoch(long epoch) {}
+    public void beforeEpochBegins(long epoch) {}
 
     @Override
-    public void epochBegan() {
+    public void onEpochBegun() {
         machine.cluster()
                 .becameMaster(machine, identity.nodeId(), journal.epochs().epoch());
         write();
     }
 
     @Override
-    public void becameMaster() {}
+    public void onBecameMaster() {}
 
     @Override
     public void stopFollowing() {
@@ -305,7 +305,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public void masterAssigned(Master master) {}
+    public void onMasterAssigned(Master master) {}
 
     @Override
     public boolean tryKeepLink(Master master) {
@@ -427,12 +427,12 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         } else {
             condition.notifyWhenMet(new ReplyGate.Waiter() {
                 @Override
-                public void conditionMet() {
+                public void onConditionMet() {
                     send.run();
                 }
 
                 @Override
-                public void replyLost() {
+                public void onReplyLost() {
                     onLoss.run();
                 }
             });
@@ -509,7 +509,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public long resumableFrom() {
+    public long oldestResumablePosition() {
         return 0;
     }
 
@@ -521,7 +521,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     // Called by [FeedReceiver].
 
     @Override
-    public boolean lacksWrite() {
+    public boolean hasUnappliedRecord() {
         return false;
     }
 
@@ -540,33 +540,33 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public boolean savesUnrelatedData(Master master) {
+    public boolean backUpUnrelatedData(Master master) {
         return false;
     }
 
     @Override
-    public void countLost(long bytes) {}
+    public void countLostBytes(long bytes) {}
 
     @Override
     public void awaitDisk() {}
 
     @Override
-    public void linked() {}
+    public void onLinkUp() {}
 
     @Override
-    public void published(Publication publication) {}
+    public void onPublication(Publication publication) {}
 
     @Override
-    public FeedReceiver.Resynchronization resynchronize(Welcome welcome, EpochTable history) {
+    public FeedReceiver.Resynchronization beginFullSync(Welcome welcome, EpochTable history) {
         var received = new StringBuilder();
         return new FeedReceiver.Resynchronization() {
             @Override
-            public void add(ByteString commands, boolean more) {
+            public void addChunk(ByteString commands, boolean more) {
                 received.append(commands.toString(StandardCharsets.ISO_8859_1));
             }
 
             @Override
-            public boolean replace() {
+            public boolean replaceData() {
                 try {
                     SimulatedNode.this.replace(received.toString(), welcome.getStartOffset(), history);
                     return true;
@@ -626,7 +626,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     /// An I/O error ends the process here, because it concerns the append-only file.
     @Override
-    public boolean cutTo(long position) {
+    public boolean rollBackTo(long position) {
         try {
             return cutFileTo(position);
         } catch (IOException fatal) {

@@ -235,12 +235,12 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     }
 
     @Override
-    public boolean grantsLease(Shard shard, String masterId) {
+    public boolean tryGrantFirstLease(Shard shard, String masterId) {
         return false;
     }
 
     @Override
-    public void promise(
+    public void requestPromise(
             Shard shard, NodeEntry node, PromiseRequest request, int timeoutMs, Consumer<@Nullable PromiseReply> then) {
         Call<PromiseReply> promise = process -> {
             var reply = process.promise(request);
@@ -251,7 +251,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     }
 
     @Override
-    public void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> then) {
+    public void promote(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> then) {
         var sent = request.toBuilder()
                 .setPosition(promised.getOrDefault(node.getId() + request.getEpoch(), request.getPosition()))
                 .build();

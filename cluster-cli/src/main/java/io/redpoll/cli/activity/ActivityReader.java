@@ -19,7 +19,7 @@ public final class ActivityReader implements AutoCloseable {
 
     private final Credentials credentials;
     private final Map<String, ServerConnection> connections = new ConcurrentHashMap<>();
-    private final Map<String, Counters> last = new ConcurrentHashMap<>();
+    private final Map<String, Counters> lastCounters = new ConcurrentHashMap<>();
 
     public ActivityReader(Credentials credentials) {
         this.credentials = credentials;
@@ -35,14 +35,15 @@ public final class ActivityReader implements AutoCloseable {
         var removedNodes = new HashSet<>(connections.keySet());
         answering.forEach(node -> removedNodes.remove(node.getId()));
         removedNodes.forEach(this::disconnect);
-        last.keySet()
+        lastCounters
+                .keySet()
                 .retainAll(
                         view.map().getNodesList().stream().map(NodeEntry::getId).toList());
-        Parallel.ask(answering, node -> read(node, activities));
+        Parallel.askAll(answering, node -> readNode(node, activities));
         return activities;
     }
 
-    private boolean read(NodeEntry node, Map<String, ActivityStats> to) {
+    private boolean readNode(NodeEntry node, Map<String, ActivityStats> to) {
         try {
             var connection = connections.get(node.getId());
             if (connection == null) {
@@ -50,7 +51,7 @@ public final class ActivityReader implements AutoCloseable {
                 connections.put(node.getId(), connection);
             }
             var counters = Counters.read(connection);
-            var before = last.put(node.getId(), counters);
+            var before = lastCounters.put(node.getId(), counters);
             to.put(node.getId(), before == null ? ActivityStats.UNKNOWN : ActivityStats.between(before, counters));
             return true;
         } catch (OperatorException slow) {
@@ -60,8 +61,8 @@ public final class ActivityReader implements AutoCloseable {
         }
     }
 
-    private void disconnect(String node) {
-        var connection = connections.remove(node);
+    private void disconnect(String nodeId) {
+        var connection = connections.remove(nodeId);
         if (connection != null) {
             connection.close();
         }

@@ -26,7 +26,7 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
 
     /// What a node did between two readings of its counters; unknown if it was restarted in between.
     public static ActivityStats between(Counters before, Counters after) {
-        double seconds = (after.takenNs() - before.takenNs()) / 1e9;
+        double seconds = (after.readAtNs() - before.readAtNs()) / 1e9;
         if (seconds <= 0
                 || !before.info().getOrDefault("run_id", "").equals(after.info().getOrDefault("run_id", ""))) {
             return UNKNOWN;
@@ -34,29 +34,29 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
         var rates = new Rates(before, after, seconds);
         var values = new EnumMap<Metric, Double>(Metric.class);
         values.put(Metric.OPERATIONS, rates.of("total_commands_processed"));
-        values.put(Metric.MEMORY, after.number("used_memory"));
-        values.put(Metric.MEMORY_LIMIT, after.number("maxmemory"));
+        values.put(Metric.MEMORY, after.infoNumber("used_memory"));
+        values.put(Metric.MEMORY_LIMIT, after.infoNumber("maxmemory"));
         values.put(Metric.NETWORK_IN, rates.of("total_net_input_bytes"));
         values.put(Metric.NETWORK_OUT, rates.of("total_net_output_bytes"));
-        values.put(Metric.CLIENTS, after.number("connected_clients"));
+        values.put(Metric.CLIENTS, after.infoNumber("connected_clients"));
         values.put(Metric.EVICTIONS, rates.of("evicted_keys"));
         values.put(Metric.EXPIRATIONS, rates.of("expired_keys"));
         values.put(Metric.PROCESSOR, 100 * (rates.of("used_cpu_sys") + rates.of("used_cpu_user")));
-        values.putAll(percentiles(before, after));
-        return new ActivityStats(values, commands(before, after));
+        values.putAll(latencyPercentiles(before, after));
+        return new ActivityStats(values, commandTimesBetween(before, after));
     }
 
     private record Rates(Counters before, Counters after, double seconds) {
         double of(String counter) {
-            return Math.max(0, after.number(counter) - before.number(counter)) / seconds;
+            return Math.max(0, after.infoNumber(counter) - before.infoNumber(counter)) / seconds;
         }
     }
 
-    private static Map<Metric, Double> percentiles(Counters before, Counters after) {
+    private static Map<Metric, Double> latencyPercentiles(Counters before, Counters after) {
         var counts = new TreeMap<Long, Long>();
         long total = 0;
-        for (var bucket : after.latencies().entrySet()) {
-            long count = bucket.getValue() - before.latencies().getOrDefault(bucket.getKey(), 0L);
+        for (var bucket : after.latencyHistogram().entrySet()) {
+            long count = bucket.getValue() - before.latencyHistogram().getOrDefault(bucket.getKey(), 0L);
             counts.put(bucket.getKey(), count);
             total += count;
         }
@@ -84,7 +84,7 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
         return counts.lastKey();
     }
 
-    private static Map<String, CommandTime> commands(Counters before, Counters after) {
+    private static Map<String, CommandTime> commandTimesBetween(Counters before, Counters after) {
         var commands = new HashMap<String, CommandTime>();
         after.commands().forEach((name, time) -> {
             var used = time.minus(before.commands().getOrDefault(name, CommandTime.NONE));
@@ -107,7 +107,7 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
     public ActivityStats plus(ActivityStats other) {
         var sum = new EnumMap<Metric, Double>(Metric.class);
         for (var metric : Metric.values()) {
-            sum.put(metric, metric.combined(value(metric), other.value(metric)));
+            sum.put(metric, metric.combine(value(metric), other.value(metric)));
         }
         var all = new HashMap<>(commands);
         other.commands.forEach((name, time) -> all.merge(name, time, CommandTime::plus));

@@ -30,13 +30,13 @@ public final class CommandLog {
         LARGE_REPLY("replyBytes", "COMMANDLOG GET %d large-reply");
 
         /// The JSON field name for an entry's amount.
-        private final String unit;
+        private final String amountFieldName;
 
-        private final String command;
+        private final String commandFormat;
 
-        Reason(String unit, String command) {
-            this.unit = unit;
-            this.command = command;
+        Reason(String amountFieldName, String commandFormat) {
+            this.amountFieldName = amountFieldName;
+            this.commandFormat = commandFormat;
         }
     }
 
@@ -53,11 +53,11 @@ public final class CommandLog {
             String command,
             String client,
             String clientName) {
-        public ObjectNode json() {
+        public ObjectNode toJson() {
             return Json.object()
                     .put("node", node.displayText())
                     .put("time", atSeconds)
-                    .put(reason.unit, amount)
+                    .put(reason.amountFieldName, amount)
                     .put("command", command)
                     .put("client", client)
                     .put("clientName", clientName);
@@ -67,12 +67,12 @@ public final class CommandLog {
     /// The entries of all nodes that have answered.
     ///
     /// @param entries the latest first
-    public record Found(List<Entry> entries, SilentNodes silent) {
-        public ObjectNode json() {
+    public record Found(List<Entry> entries, SilentNodes silentNodes) {
+        public ObjectNode toJson() {
             var root = Json.object();
             var list = root.putArray("entries");
-            entries.forEach(entry -> list.add(entry.json()));
-            silent.addTo(root);
+            entries.forEach(entry -> list.add(entry.toJson()));
+            silentNodes.addTo(root);
             return root;
         }
     }
@@ -84,7 +84,7 @@ public final class CommandLog {
     /// @throws OperatorException if the user is not allowed to read them
     public static Found of(ClusterView view, Credentials credentials, int count, Reason... reasons) {
         var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
-        var entries = Parallel.ask(view.map().getNodesList(), node -> {
+        var entries = Parallel.askAll(view.map().getNodesList(), node -> {
                     var address = HostAndPort.of(node);
                     var found = view.status(node.getId()) == null ? null : of(address, credentials, count, reasons);
                     if (found == null) {
@@ -105,7 +105,7 @@ public final class CommandLog {
         var entries = new ArrayList<Entry>();
         try (var resp = new ServerConnection(node, credentials)) {
             for (var reason : reasons) {
-                read(resp, count, reason, entries);
+                readEntries(resp, count, reason, entries);
             }
         } catch (NoAnswerException e) {
             return null;
@@ -113,10 +113,10 @@ public final class CommandLog {
         return entries;
     }
 
-    private static void read(ServerConnection resp, int count, Reason reason, List<Entry> to) {
+    private static void readEntries(ServerConnection resp, int count, Reason reason, List<Entry> to) {
         var reply = resp.callBytes(
                 TIMEOUT_MS,
-                Stream.of(reason.command.formatted(count).split(" ", -1))
+                Stream.of(reason.commandFormat.formatted(count).split(" ", -1))
                         .map(word -> word.getBytes(US_ASCII))
                         .toList());
         if (!(reply instanceof List<?> entries)) {
@@ -133,14 +133,14 @@ public final class CommandLog {
                         resp.address(),
                         at,
                         amount,
-                        command.stream().map(CommandLog::text).collect(Collectors.joining(" ")),
-                        text(fields.get(4)),
-                        text(fields.get(5))));
+                        command.stream().map(CommandLog::displayText).collect(Collectors.joining(" ")),
+                        displayText(fields.get(4)),
+                        displayText(fields.get(5))));
             }
         }
     }
 
-    private static String text(Object bytes) {
-        return bytes instanceof byte[] word ? KeyName.shown(word) : String.valueOf(bytes);
+    private static String displayText(Object bytes) {
+        return bytes instanceof byte[] word ? KeyName.displayText(word) : String.valueOf(bytes);
     }
 }

@@ -13,31 +13,34 @@ import org.jspecify.annotations.Nullable;
 
 /// The counters of a node at one moment. The difference between two readings shows what the node did in between.
 ///
-/// @param takenNs when the counters were read, by `System.nanoTime()`
+/// @param readAtNs when the counters were read, by `System.nanoTime()`
 /// @param info the fields of INFO
 /// @param commands calls and time by command
-/// @param latencies a histogram: the number of commands by the upper bound of their time in microseconds; empty if the
-///     user is not allowed to see it
+/// @param latencyHistogram a histogram: the number of commands by the upper bound of their time in microseconds; empty
+///     if the user is not allowed to see it
 public record Counters(
-        long takenNs, Map<String, String> info, Map<String, CommandTime> commands, NavigableMap<Long, Long> latencies) {
+        long readAtNs,
+        Map<String, String> info,
+        Map<String, CommandTime> commands,
+        NavigableMap<Long, Long> latencyHistogram) {
 
-    private static final String COMMAND = "cmdstat_";
+    private static final String COMMAND_STAT_PREFIX = "cmdstat_";
 
     /// Commands of monitoring tools, including this one. They are much slower than most commands, and would determine
     /// the percentiles of a node that has little else to do.
-    private static final Pattern MONITORING =
+    private static final Pattern MONITORING_COMMANDS =
             Pattern.compile("(info|latency|cluster|config|client|slowlog|commandlog|hotkeys)(\\|.*)?");
 
     /// Calls of a command, and the time that they took.
-    public record CommandTime(long calls, long us) {
+    public record CommandTime(long calls, long totalUs) {
         static final CommandTime NONE = new CommandTime(0, 0);
 
         public CommandTime plus(CommandTime other) {
-            return new CommandTime(calls + other.calls, us + other.us);
+            return new CommandTime(calls + other.calls, totalUs + other.totalUs);
         }
 
         CommandTime minus(CommandTime other) {
-            return new CommandTime(calls - other.calls, us - other.us);
+            return new CommandTime(calls - other.calls, totalUs - other.totalUs);
         }
     }
 
@@ -45,21 +48,22 @@ public record Counters(
     ///
     /// @throws OperatorException if it does not answer, or if the user is not allowed to run INFO
     public static Counters read(ServerConnection node) {
-        var info = info(node, "server", "clients", "memory", "stats", "cpu", "commandstats");
+        var info = readInfo(node, "server", "clients", "memory", "stats", "cpu", "commandstats");
         var commands = new HashMap<String, CommandTime>();
         info.forEach((name, value) -> {
-            if (name.startsWith(COMMAND)) {
-                commands.put(name.substring(COMMAND.length()), commandTime(value));
+            if (name.startsWith(COMMAND_STAT_PREFIX)) {
+                commands.put(name.substring(COMMAND_STAT_PREFIX.length()), parseCommandTime(value));
             }
         });
-        return new Counters(System.nanoTime(), info, commands, latencies(node.call(List.of("LATENCY", "HISTOGRAM"))));
+        return new Counters(
+                System.nanoTime(), info, commands, parseLatencyHistogram(node.call(List.of("LATENCY", "HISTOGRAM"))));
     }
 
     /// The fields of INFO.
     ///
     /// @param sections the INFO sections; name only those that are needed, because the node has to compute them
     /// @throws OperatorException if the node does not answer, or if the user is not allowed to run INFO
-    public static Map<String, String> info(ServerConnection node, String... sections) {
+    public static Map<String, String> readInfo(ServerConnection node, String... sections) {
         var words = new ArrayList<>(List.of("INFO"));
         words.addAll(List.of(sections));
         var reply = String.valueOf(node.call(words));
@@ -76,7 +80,7 @@ public record Counters(
         return fields;
     }
 
-    private static CommandTime commandTime(String fields) {
+    private static CommandTime parseCommandTime(String fields) {
         long calls = 0;
         long us = 0;
         for (var field : fields.split(",", -1)) {
@@ -92,11 +96,13 @@ public record Counters(
     /// The sum of the histograms of all commands except those for monitoring.
     ///
     /// @param reply the reply to LATENCY HISTOGRAM, in which each count includes the smaller buckets
-    static NavigableMap<Long, Long> latencies(@Nullable Object reply) {
+    static NavigableMap<Long, Long> parseLatencyHistogram(@Nullable Object reply) {
         var counts = new TreeMap<Long, Long>();
         if (reply instanceof List<?> commands) {
             for (int i = 1; i < commands.size(); i += 2) {
-                if (!MONITORING.matcher(String.valueOf(commands.get(i - 1))).matches()
+                if (!MONITORING_COMMANDS
+                                .matcher(String.valueOf(commands.get(i - 1)))
+                                .matches()
                         && commands.get(i) instanceof List<?> fields
                         && fields.getLast() instanceof List<?> buckets) {
                     long before = 0;
@@ -114,7 +120,7 @@ public record Counters(
     }
 
     /// A field of INFO that is a number; 0 if there is none.
-    public double number(String field) {
+    public double infoNumber(String field) {
         try {
             return Double.parseDouble(info.getOrDefault(field, "0"));
         } catch (NumberFormatException text) {

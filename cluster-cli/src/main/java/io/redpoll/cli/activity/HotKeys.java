@@ -33,7 +33,7 @@ public final class HotKeys {
     ///
     /// @param byTime by processor time, the largest first
     /// @param byBytes by bytes of requests and replies, the largest first
-    public record Found(List<HotKey> byTime, List<HotKey> byBytes, SilentNodes silent) {}
+    public record Found(List<HotKey> byTime, List<HotKey> byBytes, SilentNodes silentNodes) {}
 
     private HotKeys() {}
 
@@ -51,59 +51,59 @@ public final class HotKeys {
                 if (view.status(shard.getMaster()) == null) {
                     silent.add(master);
                 } else {
-                    tasks.begin(() -> search(master, credentials, count, time));
+                    tasks.begin(() -> searchNode(master, credentials, count, time));
                 }
             }
-            for (var found : tasks.await(() -> {})) {
+            for (var found : tasks.awaitAll(() -> {})) {
                 byTime.addAll(found.byTime);
                 byBytes.addAll(found.byBytes);
-                silent.addAll(found.silent.addresses());
+                silent.addAll(found.silentNodes.addresses());
             }
         }
-        return new Found(largest(byTime, count), largest(byBytes, count), SilentNodes.of(silent));
+        return new Found(mostExpensive(byTime, count), mostExpensive(byBytes, count), SilentNodes.of(silent));
     }
 
-    private static List<HotKey> largest(List<HotKey> keys, int count) {
+    private static List<HotKey> mostExpensive(List<HotKey> keys, int count) {
         return keys.stream()
                 .sorted(Comparator.comparingLong(HotKey::cost).reversed())
                 .limit(count)
                 .toList();
     }
 
-    private static Found search(HostAndPort node, Credentials credentials, int count, Duration time) {
+    private static Found searchNode(HostAndPort node, Credentials credentials, int count, Duration time) {
         try (var resp = new ServerConnection(node, credentials)) {
             var start = "HOTKEYS START METRICS 2 CPU NET COUNT %d DURATION %d SAMPLE %d"
                     .formatted(count, Math.max(1, time.toSeconds()), SAMPLE_RATIO);
-            require(resp, start);
+            callOrThrow(resp, start);
             try {
                 Pause.of(time);
             } finally {
                 resp.call(List.of("HOTKEYS", "STOP"));
             }
-            var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.words("HOTKEYS", "GET")));
-            require(resp, "HOTKEYS RESET");
-            return found(node, reply);
+            var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.toArguments("HOTKEYS", "GET")));
+            callOrThrow(resp, "HOTKEYS RESET");
+            return parseReply(node, reply);
         } catch (NoAnswerException e) {
             return new Found(List.of(), List.of(), new SilentNodes(List.of(node)));
         }
     }
 
-    private static void require(ServerConnection resp, String command) {
+    private static void callOrThrow(ServerConnection resp, String command) {
         var reply = String.valueOf(resp.call(List.of(command.split(" ", -1))));
         if (reply.startsWith("(error)")) {
             throw new OperatorException(resp.address().displayText() + ": " + reply.substring("(error) ".length()));
         }
     }
 
-    private static Found found(HostAndPort node, @Nullable Object reply) {
+    private static Found parseReply(HostAndPort node, @Nullable Object reply) {
         var byTime = new ArrayList<HotKey>();
         var byBytes = new ArrayList<HotKey>();
         if (reply instanceof List<?> searches && !searches.isEmpty() && searches.getFirst() instanceof List<?> fields) {
             for (int i = 0; i + 1 < fields.size(); i += 2) {
                 if (fields.get(i) instanceof byte[] name && fields.get(i + 1) instanceof List<?> keys) {
                     switch (new String(name, US_ASCII)) {
-                        case "by-cpu-time-us" -> add(node, keys, byTime);
-                        case "by-net-bytes" -> add(node, keys, byBytes);
+                        case "by-cpu-time-us" -> addKeys(node, keys, byTime);
+                        case "by-net-bytes" -> addKeys(node, keys, byBytes);
                         default -> {}
                     }
                 }
@@ -112,7 +112,7 @@ public final class HotKeys {
         return new Found(byTime, byBytes, new SilentNodes(List.of()));
     }
 
-    private static void add(HostAndPort node, List<?> keys, List<HotKey> to) {
+    private static void addKeys(HostAndPort node, List<?> keys, List<HotKey> to) {
         for (int i = 0; i + 1 < keys.size(); i += 2) {
             if (keys.get(i) instanceof byte[] key && keys.get(i + 1) instanceof Long cost) {
                 to.add(new HotKey(KeyName.of(key), node, cost));

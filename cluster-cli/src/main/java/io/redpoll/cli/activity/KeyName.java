@@ -7,16 +7,17 @@ import java.util.Base64;
 
 /// The name of a key, for display and for JSON. Keys and values can contain any bytes.
 ///
-/// @param shown the name for display, see [#shown(byte[])]
+/// @param displayText the name for display, see [#displayText(byte[])]
 /// @param id an unambiguous text for use in URLs
-public record KeyName(String shown, String id) {
+public record KeyName(String displayText, String id) {
     public static KeyName of(byte[] key) {
-        return new KeyName(shown(key), Base64.getUrlEncoder().withoutPadding().encodeToString(key));
+        return new KeyName(
+                displayText(key), Base64.getUrlEncoder().withoutPadding().encodeToString(key));
     }
 
     /// The text, if the bytes are UTF-8 without control characters; otherwise a quoted text with escapes, as in
     /// redis-cli.
-    public static String shown(byte[] bytes) {
+    public static String displayText(byte[] bytes) {
         try {
             var text = StandardCharsets.UTF_8
                     .newDecoder()
@@ -56,7 +57,7 @@ public record KeyName(String shown, String id) {
     /// Decodes an `id` to the bytes of the key.
     ///
     /// @throws IllegalArgumentException if the id is not valid
-    public static byte[] ofId(String id) {
+    public static byte[] decodeId(String id) {
         return Base64.getUrlDecoder().decode(id);
     }
 }

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 public final class KeyScan {
     /// Number of keys that one SCAN returns. The node runs the commands for these keys in groups, and serves its other
     /// clients in between.
-    private static final String BATCH = "256";
+    private static final String SCAN_COUNT = "256";
 
     /// Elements of a collection that are measured to estimate its size.
-    private static final String SAMPLES = "5";
+    private static final String MEMORY_USAGE_SAMPLES = "5";
 
     private static final int TIMEOUT_MS = 10_000;
     private static final Comparator<ScannedKey> BY_RANK = Comparator.comparingLong(ScannedKey::rank);
@@ -53,26 +53,26 @@ public final class KeyScan {
     /// The result of a search.
     ///
     /// @param keys the highest rank first
-    /// @param refused the number of keys that the user is not allowed to read, or that have just moved to another
-    ///     shard
-    public record Found(List<ScannedKey> keys, long refused, SilentNodes silent) {}
+    /// @param refusedKeyCount the number of keys that the user is not allowed to read, or that have just moved to
+    ///     another shard
+    public record Found(List<ScannedKey> keys, long refusedKeyCount, SilentNodes silentNodes) {}
 
     /// Error replies that concern only one key, so the search continues with the next key.
-    private static final Pattern REFUSED_KEY =
+    private static final Pattern REFUSED_KEY_ERROR =
             Pattern.compile("\\(error\\) (NOPERM .* (access a key|one of the keys .*)|(MOVED|ASK|TRYAGAIN) .*)");
 
     private final Credentials credentials;
     private final Order order;
-    private final int count;
-    private final AtomicLong scanned = new AtomicLong();
-    private final AtomicLong refused = new AtomicLong();
-    private final Set<HostAndPort> silent = ConcurrentHashMap.newKeySet();
-    private final PriorityQueue<ScannedKey> best = new PriorityQueue<>(BY_RANK);
+    private final int resultsMax;
+    private final AtomicLong scannedKeyCount = new AtomicLong();
+    private final AtomicLong refusedKeyCount = new AtomicLong();
+    private final Set<HostAndPort> silentNodes = ConcurrentHashMap.newKeySet();
+    private final PriorityQueue<ScannedKey> topKeys = new PriorityQueue<>(BY_RANK);
 
-    private KeyScan(Credentials credentials, Order order, int count) {
+    private KeyScan(Credentials credentials, Order order, int resultsMax) {
         this.credentials = credentials;
         this.order = order;
-        this.count = count;
+        this.resultsMax = resultsMax;
     }
 
     /// Examines all keys, and returns the first ones in this order.
@@ -88,72 +88,73 @@ public final class KeyScan {
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : view.map().getShardsList()) {
                 if (shard.getSlotsCount() > 0) {
-                    source(view, shard)
+                    nodeToScan(view, shard)
                             .ifPresentOrElse(
-                                    source -> tasks.begin(() -> search.scan(source)),
-                                    () -> search.silent.add(view.address(shard.getMaster())));
+                                    source -> tasks.begin(() -> search.scanNode(source)),
+                                    () -> search.silentNodes.add(view.address(shard.getMaster())));
                 }
             }
-            tasks.await(() -> progress.accept(search.scanned.get(), search.found()));
+            tasks.awaitAll(() -> progress.accept(search.scannedKeyCount.get(), search.sortedTopKeys()));
         }
-        return new Found(search.found(), search.refused.get(), SilentNodes.of(search.silent));
+        return new Found(search.sortedTopKeys(), search.refusedKeyCount.get(), SilentNodes.of(search.silentNodes));
     }
 
     /// A replica that has all data, or else the master; empty if none answers.
-    private static Optional<HostAndPort> source(ClusterView view, ShardEntry shard) {
+    private static Optional<HostAndPort> nodeToScan(ClusterView view, ShardEntry shard) {
         return shard.getReplicasList().stream()
-                .filter(id -> isComplete(view.status(id)))
+                .filter(id -> isCaughtUp(view.status(id)))
                 .findFirst()
                 .or(() -> Optional.of(shard.getMaster()).filter(id -> view.status(id) != null))
                 .map(view::address);
     }
 
-    private static boolean isComplete(@Nullable StatusReply replica) {
+    private static boolean isCaughtUp(@Nullable StatusReply replica) {
         return replica != null && replica.getLinkUp() && replica.getCaughtUp();
     }
 
-    private synchronized List<ScannedKey> found() {
-        return best.stream().sorted(BY_RANK.reversed()).toList();
+    private synchronized List<ScannedKey> sortedTopKeys() {
+        return topKeys.stream().sorted(BY_RANK.reversed()).toList();
     }
 
-    private boolean scan(HostAndPort node) {
+    private boolean scanNode(HostAndPort node) {
         try (var resp = new ServerConnection(node, credentials)) {
             resp.call(List.of("READONLY"));
             var cursor = "0".getBytes(US_ASCII);
             do {
                 long beganNs = System.nanoTime();
-                var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.words("SCAN", cursor, "COUNT", BATCH)));
+                var reply =
+                        resp.callBytes(TIMEOUT_MS, List.of(Pipeline.toArguments("SCAN", cursor, "COUNT", SCAN_COUNT)));
                 if (!(reply instanceof List<?> parts
                         && parts.getFirst() instanceof byte[] next
                         && parts.getLast() instanceof List<?> keys)) {
                     throw new OperatorException(node.displayText() + " refused to list its keys: " + reply);
                 }
-                measure(resp, keys.stream().map(key -> (byte[]) key).toList());
+                measureKeys(resp, keys.stream().map(key -> (byte[]) key).toList());
                 cursor = next;
                 LockSupport.parkNanos(System.nanoTime() - beganNs);
             } while (!new String(cursor, US_ASCII).equals("0") && !Thread.interrupted());
             return true;
         } catch (NoAnswerException e) {
-            silent.add(node);
+            silentNodes.add(node);
             return false;
         }
     }
 
-    private void measure(ServerConnection resp, List<byte[]> keys) {
+    private void measureKeys(ServerConnection resp, List<byte[]> keys) {
         for (var key : keys) {
             if (order == Order.LARGEST) {
                 sendMemoryUsage(resp, key);
             } else {
-                resp.send(Pipeline.words("PEXPIRETIME", key));
+                resp.send(Pipeline.toArguments("PEXPIRETIME", key));
             }
         }
-        var replies = resp.replies(keys.size());
-        scanned.addAndGet(keys.size());
-        long lowest = lowestRank();
+        var replies = resp.readReplies(keys.size());
+        scannedKeyCount.addAndGet(keys.size());
+        long lowest = rankThreshold();
         for (int i = 0; i < keys.size(); i++) {
             if (replies.get(i) instanceof String refusal) {
-                if (REFUSED_KEY.matcher(refusal).matches()) {
-                    refused.incrementAndGet();
+                if (REFUSED_KEY_ERROR.matcher(refusal).matches()) {
+                    refusedKeyCount.incrementAndGet();
                     continue;
                 }
                 throw new OperatorException(resp.address().displayText() + ": " + refusal.replace("(error) ", ""));
@@ -161,35 +162,35 @@ public final class KeyScan {
             if (replies.get(i) instanceof Long amount && amount >= 0) {
                 long rank = order == Order.LARGEST ? amount : -amount;
                 if (rank > lowest) {
-                    add(described(resp, keys.get(i), rank));
-                    lowest = lowestRank();
+                    addToTopKeys(readKeyDetails(resp, keys.get(i), rank));
+                    lowest = rankThreshold();
                 }
             }
         }
     }
 
     private static void sendMemoryUsage(ServerConnection resp, byte[] key) {
-        resp.send(Pipeline.words("MEMORY", "USAGE", key, "SAMPLES", SAMPLES));
+        resp.send(Pipeline.toArguments("MEMORY", "USAGE", key, "SAMPLES", MEMORY_USAGE_SAMPLES));
     }
 
     /// The rank that a key must exceed to be in the result.
-    private synchronized long lowestRank() {
-        var last = best.peek();
-        return last == null || best.size() < count ? Long.MIN_VALUE : last.rank();
+    private synchronized long rankThreshold() {
+        var last = topKeys.peek();
+        return last == null || topKeys.size() < resultsMax ? Long.MIN_VALUE : last.rank();
     }
 
-    private synchronized void add(ScannedKey key) {
-        best.add(key);
-        if (best.size() > count) {
-            best.remove();
+    private synchronized void addToTopKeys(ScannedKey key) {
+        topKeys.add(key);
+        if (topKeys.size() > resultsMax) {
+            topKeys.remove();
         }
     }
 
-    private static ScannedKey described(ServerConnection resp, byte[] key, long rank) {
-        resp.send(Pipeline.words("TYPE", key));
-        resp.send(Pipeline.words("PTTL", key));
+    private static ScannedKey readKeyDetails(ServerConnection resp, byte[] key, long rank) {
+        resp.send(Pipeline.toArguments("TYPE", key));
+        resp.send(Pipeline.toArguments("PTTL", key));
         sendMemoryUsage(resp, key);
-        var replies = resp.replies(3);
+        var replies = resp.readReplies(3);
         return new ScannedKey(
                 KeyName.of(key),
                 resp.address(),

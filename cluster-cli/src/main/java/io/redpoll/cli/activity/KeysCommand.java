@@ -52,13 +52,13 @@ public final class KeysCommand implements Callable<Integer> {
     }
 
     @ArgGroup(multiplicity = "1")
-    private Kind kind = new Kind();
+    private Kind searchKind = new Kind();
 
     @Option(names = "--seconds", paramLabel = "N", description = "With --hot: how long to watch (default: 10).")
-    private int seconds = 10;
+    private int watchSeconds = 10;
 
     @Option(names = "--count", paramLabel = "N", description = "How many keys to show, at most 64 (default: 20).")
-    private int count = 20;
+    private int keysMax = 20;
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -70,92 +70,92 @@ public final class KeysCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.map(seed.address(), channels), channels);
-            if (kind.isHot()) {
-                show(HotKeys.search(view, options.credentials(), count, Duration.ofSeconds(seconds)));
+            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
+            if (searchKind.isHot()) {
+                show(HotKeys.search(view, options.credentials(), keysMax, Duration.ofSeconds(watchSeconds)));
             } else {
-                show(KeyScan.search(view, options.credentials(), Order.LARGEST, count, this::progress));
+                show(KeyScan.search(view, options.credentials(), Order.LARGEST, keysMax, this::showProgress));
             }
             return 0;
         }
     }
 
-    private void progress(long scanned, List<ScannedKey> found) {
+    private void showProgress(long scanned, List<ScannedKey> found) {
         if (!options.isJson()) {
-            terminal.progress("%s keys examined".formatted(Terminal.figure(scanned)));
+            terminal.showProgress("%s keys examined".formatted(Terminal.formatNumber(scanned)));
         }
     }
 
     private void show(HotKeys.Found found) {
         if (options.isJson()) {
-            Json.print(terminal, json(found));
+            Json.print(terminal, toJson(found));
             return;
         }
-        table("ms", found.byTime(), 1e3);
-        terminal.line("");
-        table("kB", found.byBytes(), 1e3);
-        found.silent().warn(terminal);
-        terminal.line("Costs are of one in %d commands".formatted(HotKeys.SAMPLE_RATIO));
+        printHotKeys("ms", found.byTime(), 1e3);
+        terminal.printLine("");
+        printHotKeys("kB", found.byBytes(), 1e3);
+        found.silentNodes().printWarning(terminal);
+        terminal.printLine("Costs are of one in %d commands".formatted(HotKeys.SAMPLE_RATIO));
     }
 
-    private void table(String unit, List<HotKey> keys, double divisor) {
+    private void printHotKeys(String unit, List<HotKey> keys, double divisor) {
         var table = new TextTable(">" + unit, "node", "key");
-        keys.forEach(key -> table.row(
+        keys.forEach(key -> table.addRow(
                 "%.1f".formatted(key.cost() / divisor),
                 key.node().displayText(),
-                key.key().shown()));
+                key.key().displayText()));
         table.print(terminal);
     }
 
     private void show(KeyScan.Found found) {
         if (options.isJson()) {
-            Json.print(terminal, json(found));
+            Json.print(terminal, toJson(found));
             return;
         }
         var table = new TextTable(">bytes", "type", "node", "key");
         found.keys()
-                .forEach(key -> table.row(
-                        Terminal.figure(key.bytes()),
+                .forEach(key -> table.addRow(
+                        Terminal.formatNumber(key.bytes()),
                         key.type(),
                         key.node().displayText(),
-                        key.key().shown()));
+                        key.key().displayText()));
         table.print(terminal);
-        found.silent().warn(terminal);
-        if (found.refused() > 0) {
-            terminal.line("Keys that this user must not read, or that were just moved: %s"
-                    .formatted(Terminal.figure(found.refused())));
+        found.silentNodes().printWarning(terminal);
+        if (found.refusedKeyCount() > 0) {
+            terminal.printLine("Keys that this user must not read, or that were just moved: %s"
+                    .formatted(Terminal.formatNumber(found.refusedKeyCount())));
         }
     }
 
     /// The keys by CPU time in microseconds and by bytes.
-    public static ObjectNode json(HotKeys.Found found) {
+    public static ObjectNode toJson(HotKeys.Found found) {
         var root = Json.object().put("sampleRatio", HotKeys.SAMPLE_RATIO);
-        add(found.byTime(), root.putArray("byTime"), "microseconds");
-        add(found.byBytes(), root.putArray("byBytes"), "bytes");
-        found.silent().addTo(root);
+        addHotKeys(found.byTime(), root.putArray("byTime"), "microseconds");
+        addHotKeys(found.byBytes(), root.putArray("byBytes"), "bytes");
+        found.silentNodes().addTo(root);
         return root;
     }
 
-    private static void add(List<HotKey> keys, ArrayNode to, String unit) {
+    private static void addHotKeys(List<HotKey> keys, ArrayNode to, String unit) {
         keys.forEach(key -> to.addObject()
-                .put("key", key.key().shown())
+                .put("key", key.key().displayText())
                 .put("id", key.key().id())
                 .put("node", key.node().displayText())
                 .put(unit, key.cost()));
     }
 
-    public static ObjectNode json(KeyScan.Found found) {
-        var root = Json.object().put("refused", found.refused());
-        root.set("keys", json(found.keys()));
-        found.silent().addTo(root);
+    public static ObjectNode toJson(KeyScan.Found found) {
+        var root = Json.object().put("refused", found.refusedKeyCount());
+        root.set("keys", toJson(found.keys()));
+        found.silentNodes().addTo(root);
         return root;
     }
 
-    public static ArrayNode json(List<ScannedKey> keys) {
+    public static ArrayNode toJson(List<ScannedKey> keys) {
         var list = Json.object().putArray("keys");
         for (var key : keys) {
             var json = list.addObject()
-                    .put("key", key.key().shown())
+                    .put("key", key.key().displayText())
                     .put("id", key.key().id())
                     .put("node", key.node().displayText())
                     .put("type", key.type())

@@ -27,7 +27,7 @@ public enum Metric {
     }
 
     /// Combines the values of two nodes: their sum or, for a percentile, the value of the slower node.
-    public double combined(double one, double other) {
+    public double combine(double one, double other) {
         return isSummed ? one + other : Math.max(one, other);
     }
 

@@ -14,9 +14,9 @@ public record SilentNodes(List<HostAndPort> addresses) {
         return new SilentNodes(List.copyOf(addresses));
     }
 
-    void warn(Terminal terminal) {
+    void printWarning(Terminal terminal) {
         if (!addresses.isEmpty()) {
-            terminal.line("%s incomplete, because these nodes do not answer: %s"
+            terminal.printLine("%s incomplete, because these nodes do not answer: %s"
                     .formatted(
                             terminal.styled(Style.DOUBTFUL, "[WARN]"),
                             addresses.stream().map(HostAndPort::displayText).collect(Collectors.joining(", "))));

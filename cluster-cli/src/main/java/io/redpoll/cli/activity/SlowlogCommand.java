@@ -26,7 +26,7 @@ public final class SlowlogCommand implements Callable<Integer> {
     private SeedNode seed = new SeedNode();
 
     @Option(names = "--count", paramLabel = "N", description = "How many (default: 20).")
-    private int count = 20;
+    private int entriesMax = 20;
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -38,21 +38,21 @@ public final class SlowlogCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.map(seed.address(), channels), channels);
-            var found = CommandLog.of(view, options.credentials(), count, CommandLog.Reason.SLOW);
+            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
+            var found = CommandLog.of(view, options.credentials(), entriesMax, CommandLog.Reason.SLOW);
             if (options.isJson()) {
-                Json.print(terminal, found.json());
+                Json.print(terminal, found.toJson());
             } else {
                 var table = new TextTable("time", "node", ">ms", "client", "command");
                 found.entries()
-                        .forEach(entry -> table.row(
+                        .forEach(entry -> table.addRow(
                                 Instant.ofEpochSecond(entry.atSeconds()),
                                 entry.node().displayText(),
                                 "%.1f".formatted(entry.amount() / 1e3),
                                 entry.client(),
                                 entry.command()));
                 table.print(terminal);
-                found.silent().warn(terminal);
+                found.silentNodes().printWarning(terminal);
             }
             return 0;
         }

@@ -32,7 +32,7 @@ import tools.jackson.databind.node.ObjectNode;
         footer = {"", "Example:", "  cluster-cli top 127.0.0.1:7000"})
 public final class TopCommand implements Callable<Integer> {
     /// After this time, a table is shown without a node or sentinel that does not answer.
-    private static final long SILENT_SECONDS = 2;
+    private static final long TIMEOUT_SECONDS = 2;
 
     private final Terminal terminal;
 
@@ -53,14 +53,14 @@ public final class TopCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials());
                 var reader = new ActivityReader(options.credentials())) {
-            var sentinels =
-                    options.sentinels(seed.address(), channels).with(options.credentials(), channels, SILENT_SECONDS);
-            reader.read(view(sentinels, channels));
+            var sentinels = options.findSentinels(seed.address(), channels)
+                    .withCredentials(options.credentials(), channels, TIMEOUT_SECONDS);
+            reader.read(readView(sentinels, channels));
             boolean isLive = terminal.isInteractive() && !options.isJson();
             do {
                 Pause.of(Duration.ofSeconds(Math.max(1, intervalSeconds)));
                 try {
-                    show(view(sentinels, channels), reader);
+                    showActivity(readView(sentinels, channels), reader);
                 } catch (OperatorException e) {
                     if (!isLive) {
                         throw e;
@@ -72,21 +72,21 @@ public final class TopCommand implements Callable<Integer> {
         }
     }
 
-    private static ClusterView view(Sentinels sentinels, RpcChannels channels) {
-        return ClusterView.of(sentinels.latestMap(), channels, SILENT_SECONDS);
+    private static ClusterView readView(Sentinels sentinels, RpcChannels channels) {
+        return ClusterView.of(sentinels.latestMap(), channels, TIMEOUT_SECONDS);
     }
 
-    private void show(ClusterView view, ActivityReader reader) {
+    private void showActivity(ClusterView view, ActivityReader reader) {
         var activities = reader.read(view);
         if (options.isJson()) {
-            Json.print(terminal, json(view, activities));
+            Json.print(terminal, toJson(view, activities));
         } else {
-            print(view, activities);
+            printTable(view, activities);
         }
     }
 
-    private void print(ClusterView view, Map<String, ActivityStats> activities) {
-        terminal.clear();
+    private void printTable(ClusterView view, Map<String, ActivityStats> activities) {
+        terminal.clearScreen();
         var table = new TextTable(
                 "node",
                 "role",
@@ -102,7 +102,7 @@ public final class TopCommand implements Callable<Integer> {
         for (var node : view.map().getNodesList()) {
             var activity = activities.get(node.getId());
             if (activity == null) {
-                table.row(
+                table.addRow(
                         HostAndPort.of(node).displayText(),
                         terminal.styled(Style.BAD, "down"),
                         "",
@@ -114,11 +114,11 @@ public final class TopCommand implements Callable<Integer> {
                         "",
                         "");
             } else {
-                table.row(cells(HostAndPort.of(node).displayText(), role(view, node), activity));
+                table.addRow(cells(HostAndPort.of(node).displayText(), role(view, node), activity));
                 sum = sum.plus(activity);
             }
         }
-        table.row(cells("all", "", sum));
+        table.addRow(cells("all", "", sum));
         table.print(terminal);
     }
 
@@ -126,27 +126,27 @@ public final class TopCommand implements Callable<Integer> {
         return new Object[] {
             node,
             role,
-            figure(activity, Metric.OPERATIONS, 1),
-            figure(activity, Metric.P50, 1),
-            figure(activity, Metric.P99, 1),
-            figure(activity, Metric.MEMORY, 1e6),
-            figure(activity, Metric.NETWORK_IN, 1e3),
-            figure(activity, Metric.NETWORK_OUT, 1e3),
-            figure(activity, Metric.CLIENTS, 1),
-            figure(activity, Metric.PROCESSOR, 1)
+            formatMetric(activity, Metric.OPERATIONS, 1),
+            formatMetric(activity, Metric.P50, 1),
+            formatMetric(activity, Metric.P99, 1),
+            formatMetric(activity, Metric.MEMORY, 1e6),
+            formatMetric(activity, Metric.NETWORK_IN, 1e3),
+            formatMetric(activity, Metric.NETWORK_OUT, 1e3),
+            formatMetric(activity, Metric.CLIENTS, 1),
+            formatMetric(activity, Metric.PROCESSOR, 1)
         };
     }
 
-    private static String figure(ActivityStats activity, Metric metric, double unit) {
+    private static String formatMetric(ActivityStats activity, Metric metric, double unit) {
         double value = activity.value(metric);
-        return Double.isNaN(value) ? "–" : Terminal.figure(Math.round(value / unit));
+        return Double.isNaN(value) ? "–" : Terminal.formatNumber(Math.round(value / unit));
     }
 
     private static String role(ClusterView view, NodeEntry node) {
         return view.isMaster(node.getId()) ? "master" : "replica";
     }
 
-    private static ObjectNode json(ClusterView view, Map<String, ActivityStats> activities) {
+    private static ObjectNode toJson(ClusterView view, Map<String, ActivityStats> activities) {
         var root = Json.object();
         var nodes = root.putArray("nodes");
         for (var node : view.map().getNodesList()) {

@@ -69,24 +69,24 @@ public final class BackupCommand implements Callable<Integer> {
             required = true,
             paramLabel = "DIR",
             description = "The directory. Without --keep, it must be empty or not exist.")
-    private Path to = Path.of("");
+    private Path targetDirectory = Path.of("");
 
     @Option(
             names = "--keep",
             paramLabel = "N",
             description = "Make a new directory inside DIR for this backup, named after the time, and keep only the"
                     + " last N of them.")
-    private @Nullable Integer keep;
+    private @Nullable Integer backupsToKeep;
 
     @Option(
             names = "--hold",
             paramLabel = "MILLISECONDS",
             description = "For how long writes may be paused; if a node needs longer, the command tries again (default:"
                     + " ${DEFAULT-VALUE}).")
-    private int holdMs = 300;
+    private int writePauseMsMax = 300;
 
     @Option(names = "--attempts", paramLabel = "N", description = "The number of attempts (default: ${DEFAULT-VALUE}).")
-    private int attempts = 5;
+    private int attemptsMax = 5;
 
     @Option(names = "--dry-run", description = "Show the plan and change nothing.")
     private boolean isDryRun;
@@ -99,44 +99,46 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /// The same as `backup --to TO --keep KEEP`.
-    public BackupCommand(Terminal terminal, ClusterOptions options, Path to, int keep, boolean isDryRun) {
+    public BackupCommand(
+            Terminal terminal, ClusterOptions options, Path targetDirectory, int backupsToKeep, boolean isDryRun) {
         this(terminal);
         this.options = options;
-        this.to = to;
-        this.keep = keep;
+        this.targetDirectory = targetDirectory;
+        this.backupsToKeep = backupsToKeep;
         this.isDryRun = isDryRun;
     }
 
     /// A shard that has begun its snapshot and has not sent it yet.
-    private record StartedShard(ShardEntry entry, String copies, ShardSnapshotCall stream, CutMade cut) {}
+    private record StartedShard(
+            ShardEntry entry, String copiedSlots, ShardSnapshotCall stream, CutMade snapshotStart) {}
 
-    private record Cluster(ClusterMap map, List<StartedShard> shards, double heldMs) {}
+    private record Cluster(ClusterMap map, List<StartedShard> shards, double writePauseMs) {}
 
     @Override
     public Integer call() {
-        if (keep != null && keep < 1) {
+        if (backupsToKeep != null && backupsToKeep < 1) {
             throw new OperatorException("--keep must be at least 1: this backup is one of them");
         }
         if (isDryRun) {
             showPlan();
             return 0;
         }
-        var series = keep == null ? null : new BackupSeries(to, keep, Instant.now());
-        var destination = series == null ? to : series.unfinished();
+        var series = backupsToKeep == null ? null : new BackupSeries(targetDirectory, backupsToKeep, Instant.now());
+        var destination = series == null ? targetDirectory : series.unfinishedDirectory();
         var directory = new BackupDirectory(destination);
-        try (var cleanup = new Cleanup(directory::make, () -> remove(directory, destination));
+        try (var cleanup = new Cleanup(directory::create, () -> removeIncompleteBackup(directory, destination));
                 var channels = new RpcChannels(options.credentials())) {
-            var cluster = startSnapshots(options.sentinels(seed.address(), channels), channels);
-            progress("writes were paused for %.1f ms".formatted(cluster.heldMs));
+            var cluster = startSnapshots(options.findSentinels(seed.address(), channels), channels);
+            showProgress("writes were paused for %.1f ms".formatted(cluster.writePauseMs));
             var manifest = copy(cluster, directory);
-            progress("verifying");
+            showProgress("verifying");
             manifest.shards().forEach(directory::verify);
             directory.write(manifest);
             cleanup.cancel();
             if (series == null) {
-                done(manifest, to, List.of());
+                printResult(manifest, targetDirectory, List.of());
             } else {
-                done(manifest, series.finish(), series.removeOldest());
+                printResult(manifest, series.renameToFinalName(), series.removeOldest());
             }
             return 0;
         }
@@ -144,25 +146,29 @@ public final class BackupCommand implements Callable<Integer> {
 
     private void showPlan() {
         try (var channels = new RpcChannels(options.credentials())) {
-            int shards = options.map(seed.address(), channels).getShardsCount();
+            int shards = options.readMap(seed.address(), channels).getShardsCount();
             if (options.isJson()) {
                 Json.print(
-                        terminal, Json.object().put("directory", to.toString()).put("shards", shards));
+                        terminal,
+                        Json.object()
+                                .put("directory", targetDirectory.toString())
+                                .put("shards", shards));
                 return;
             }
-            terminal.line("All masters pause writes for at most %d ms.".formatted(holdMs));
-            terminal.line("The data of %d shards is copied to %s%s."
-                    .formatted(shards, keep == null ? "" : "a new directory in ", to));
-            if (keep != null) {
-                terminal.line("The last %d backups there are kept, and older ones are deleted.".formatted(keep));
+            terminal.printLine("All masters pause writes for at most %d ms.".formatted(writePauseMsMax));
+            terminal.printLine("The data of %d shards is copied to %s%s."
+                    .formatted(shards, backupsToKeep == null ? "" : "a new directory in ", targetDirectory));
+            if (backupsToKeep != null) {
+                terminal.printLine(
+                        "The last %d backups there are kept, and older ones are deleted.".formatted(backupsToKeep));
             }
         }
     }
 
     /// Removes the files of an incomplete backup, and the directory if this command has made it.
-    private void remove(BackupDirectory directory, Path destination) {
-        directory.remove();
-        if (keep != null) {
+    private void removeIncompleteBackup(BackupDirectory directory, Path destination) {
+        directory.removeFiles();
+        if (backupsToKeep != null) {
             destination.toFile().delete();
         }
     }
@@ -170,20 +176,20 @@ public final class BackupCommand implements Callable<Integer> {
     private Cluster startSnapshots(Sentinels sentinels, RpcChannels channels) {
         for (int attempt = 1; ; attempt++) {
             try {
-                return attempt(sentinels, channels);
+                return tryStartSnapshots(sentinels, channels);
             } catch (OperatorException e) {
-                if (attempt >= attempts) {
+                if (attempt >= attemptsMax) {
                     throw new OperatorException("no consistent backup in %d attempts; the last error: %s"
                             .formatted(attempt, e.getMessage()));
                 }
-                progress("attempt %d: %s".formatted(attempt, e.getMessage()));
+                showProgress("attempt %d: %s".formatted(attempt, e.getMessage()));
                 Pause.of(RETRY_PAUSE);
             }
         }
     }
 
-    private Cluster attempt(Sentinels sentinels, RpcChannels channels) {
-        var map = sentinels.map();
+    private Cluster tryStartSnapshots(Sentinels sentinels, RpcChannels channels) {
+        var map = sentinels.readMap();
         if (map.getShardsCount() == 0) {
             throw new OperatorException("there is no cluster yet: cluster-cli create makes one");
         }
@@ -193,19 +199,19 @@ public final class BackupCommand implements Callable<Integer> {
                 .toList();
         var streams = new ArrayList<ShardSnapshotCall>();
         boolean areStarted = false;
-        try (var hold = new WritePause(masters, options.credentials())) {
+        try (var writePause = new WritePause(masters, options.credentials())) {
             for (var shard : map.getShardsList()) {
                 var node = view.node(shard.getMaster());
                 var address = channels.address(node);
-                streams.add(new ShardSnapshotCall(HostAndPort.of(node), channels.to(address)));
+                streams.add(new ShardSnapshotCall(HostAndPort.of(node), channels.toNode(address)));
             }
             long readyBy = System.nanoTime() + READY_TIMEOUT.toNanos();
             streams.forEach(stream -> stream.awaitReady(readyBy));
 
             long began = System.nanoTime();
-            var snapshotStarts = startSnapshots(hold, streams, began);
+            var snapshotStarts = startSnapshotsInPause(writePause, streams, began);
             double heldMs = (System.nanoTime() - began) / 1e6;
-            if (!sentinels.agreeOn(map.getVersion())) {
+            if (!sentinels.agreeOnMapVersion(map.getVersion())) {
                 throw new OperatorException("the cluster's map changed meanwhile, or most sentinels do not answer");
             }
             areStarted = true;
@@ -213,7 +219,7 @@ public final class BackupCommand implements Callable<Integer> {
             for (int i = 0; i < streams.size(); i++) {
                 var shard = map.getShards(i);
                 started.add(new StartedShard(
-                        shard, BackupManifest.copies(map, shard), streams.get(i), snapshotStarts.get(i)));
+                        shard, BackupManifest.copiedSlotRanges(map, shard), streams.get(i), snapshotStarts.get(i)));
             }
             return new Cluster(map, started, heldMs);
         } finally {
@@ -224,22 +230,23 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /// Makes all masters begin their snapshots while all of them pause writes. This tool's own clock is enough to
-    /// check that all masters were still paused when the last snapshot began: no pause started before `began`, so
-    /// none ended before `began` plus the length of the pause.
-    private List<CutMade> startSnapshots(WritePause hold, List<ShardSnapshotCall> streams, long began) {
-        long deadline = began + Duration.ofMillis(holdMs).toNanos();
+    /// check that all masters were still paused when the last snapshot began: no pause started before
+    /// `pauseStartNs`, so none ended before `pauseStartNs` plus the length of the pause.
+    private List<CutMade> startSnapshotsInPause(
+            WritePause writePause, List<ShardSnapshotCall> streams, long pauseStartNs) {
+        long deadline = pauseStartNs + Duration.ofMillis(writePauseMsMax).toNanos();
         try {
-            hold.begin(Duration.ofMillis(holdMs));
+            writePause.begin(Duration.ofMillis(writePauseMsMax));
             streams.forEach(ShardSnapshotCall::startSnapshot);
             var snapshotStarts = streams.stream()
                     .map(stream -> stream.awaitSnapshotStart(deadline))
                     .toList();
             if (System.nanoTime() - deadline >= 0) {
-                throw new OperatorException("not all nodes were ready within " + holdMs + " ms");
+                throw new OperatorException("not all nodes were ready within " + writePauseMsMax + " ms");
             }
             return snapshotStarts;
         } finally {
-            hold.end();
+            writePause.end();
         }
     }
 
@@ -253,14 +260,14 @@ public final class BackupCommand implements Callable<Integer> {
                 var name = "shard-" + (i + 1) + ".rdb";
                 copies.begin(() -> copy(shard, name, directory, bytes));
             }
-            var shards = copies.await(() ->
-                    progress("copied %s bytes of %s keys".formatted(Terminal.figure(bytes.get()), keys(cluster))));
+            var shards = copies.awaitAll(() -> showProgress("copied %s bytes of %s keys"
+                    .formatted(Terminal.formatNumber(bytes.get()), formatKeyCount(cluster))));
             return new BackupManifest(
-                    BackupManifest.FORMAT,
+                    BackupManifest.FORMAT_VERSION,
                     "redpoll cluster-cli 0.1.0",
                     Instant.now().toString(),
                     cluster.map.getVersion(),
-                    cluster.heldMs,
+                    cluster.writePauseMs,
                     shards);
         } finally {
             cluster.shards.forEach(shard -> shard.stream.close());
@@ -268,14 +275,15 @@ public final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    private static String keys(Cluster cluster) {
-        return Terminal.figure(
-                cluster.shards.stream().mapToLong(shard -> shard.cut.getKeys()).sum());
+    private static String formatKeyCount(Cluster cluster) {
+        return Terminal.formatNumber(cluster.shards.stream()
+                .mapToLong(shard -> shard.snapshotStart.getKeys())
+                .sum());
     }
 
     private static BackupManifest.Shard copy(
             StartedShard shard, String name, BackupDirectory directory, AtomicLong bytes) throws IOException {
-        var digest = BackupDirectory.digest();
+        var digest = BackupDirectory.newSha256Digest();
         long size = 0;
         try (var file = directory.begin(name)) {
             FilePart part;
@@ -288,10 +296,10 @@ public final class BackupCommand implements Callable<Integer> {
                 size += part.getBytes().size();
                 bytes.addAndGet(part.getBytes().size());
             } while (!part.getLast());
-            directory.finish(name, file);
+            directory.commitTempFile(name, file);
         }
-        var contents = directory.contents(name);
-        var cut = shard.cut;
+        var contents = directory.countContents(name);
+        var cut = shard.snapshotStart;
         return new BackupManifest.Shard(
                 cut.getShardId(),
                 cut.getNodeId(),
@@ -304,7 +312,7 @@ public final class BackupCommand implements Callable<Integer> {
                 HexFormat.of().formatHex(digest.digest()),
                 contents.keys(),
                 contents.libraries(),
-                shard.copies);
+                shard.copiedSlots);
     }
 
     private static void write(ByteBuffer from, FileChannel file) throws IOException {
@@ -313,31 +321,31 @@ public final class BackupCommand implements Callable<Integer> {
         }
     }
 
-    private void progress(String text) {
-        options.progress(terminal).accept(text);
+    private void showProgress(String text) {
+        options.progressPrinter(terminal).accept(text);
     }
 
-    private void done(BackupManifest manifest, Path directory, List<Path> removed) {
+    private void printResult(BackupManifest manifest, Path directory, List<Path> removed) {
         if (options.isJson()) {
             var result = Json.object()
                     .put("directory", directory.toString())
                     .put("shards", manifest.shards().size())
-                    .put("keys", manifest.keys())
-                    .put("bytes", manifest.bytes())
+                    .put("keys", manifest.totalKeys())
+                    .put("bytes", manifest.totalBytes())
                     .put("heldMilliseconds", manifest.heldMs());
             var old = result.putArray("removed");
             removed.forEach(backup -> old.add(backup.toString()));
             Json.print(terminal, result);
         } else {
-            terminal.line("%s %s keys of %d shards are in %s, %s bytes; writes were paused for %.1f ms"
+            terminal.printLine("%s %s keys of %d shards are in %s, %s bytes; writes were paused for %.1f ms"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            Terminal.figure(manifest.keys()),
+                            Terminal.formatNumber(manifest.totalKeys()),
                             manifest.shards().size(),
                             directory,
-                            Terminal.figure(manifest.bytes()),
+                            Terminal.formatNumber(manifest.totalBytes()),
                             manifest.heldMs()));
-            removed.forEach(backup -> terminal.line("removed the old backup " + backup));
+            removed.forEach(backup -> terminal.printLine("removed the old backup " + backup));
         }
     }
 }

@@ -26,8 +26,8 @@ import tools.jackson.databind.node.ObjectNode;
 /// A backup's files: an RDB file for each shard and, written last, the manifest. A file gets its name only when it is
 /// complete and on disk.
 final class BackupDirectory {
-    static final String MANIFEST = "manifest.json";
-    private static final String UNFINISHED = ".part";
+    static final String MANIFEST_FILE = "manifest.json";
+    private static final String UNFINISHED_SUFFIX = ".part";
     private static final int CHUNK_BYTES = 1 << 20;
     private static final ObjectMapper MAPPER = JsonMapper.builder()
             .propertyNamingStrategy(PropertyNamingStrategies.SNAKE_CASE)
@@ -46,7 +46,7 @@ final class BackupDirectory {
     record Contents(long keys, int libraries) {}
 
     /// Creates the directory, or uses an empty one.
-    void make() {
+    void create() {
         try {
             PrivateFiles.createDirectories(path);
             try (var files = Files.list(path)) {
@@ -55,7 +55,7 @@ final class BackupDirectory {
                 }
             }
         } catch (IOException e) {
-            throw failed("cannot be made", e);
+            throw failure("cannot be made", e);
         }
     }
 
@@ -63,15 +63,15 @@ final class BackupDirectory {
         return path.resolve(name);
     }
 
-    /// Opens a temporary file, which [#finish(String, FileChannel)] renames.
+    /// Opens a temporary file, which [#commitTempFile(String, FileChannel)] renames.
     FileChannel begin(String name) throws IOException {
         return PrivateFiles.open(
-                path.resolve(name + UNFINISHED), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                path.resolve(name + UNFINISHED_SUFFIX), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     }
 
-    void finish(String name, FileChannel file) throws IOException {
+    void commitTempFile(String name, FileChannel file) throws IOException {
         file.force(true);
-        Files.move(path.resolve(name + UNFINISHED), path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+        Files.move(path.resolve(name + UNFINISHED_SUFFIX), path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
         try (var directory = FileChannel.open(path)) {
             directory.force(true);
         }
@@ -79,34 +79,34 @@ final class BackupDirectory {
 
     /// Completes the backup by writing its manifest.
     void write(BackupManifest manifest) {
-        try (var file = begin(MANIFEST)) {
+        try (var file = begin(MANIFEST_FILE)) {
             var text = ByteBuffer.wrap(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(manifest));
             while (text.hasRemaining()) {
                 file.write(text);
             }
-            finish(MANIFEST, file);
+            commitTempFile(MANIFEST_FILE, file);
         } catch (IOException e) {
-            throw failed("cannot be written", e);
+            throw failure("cannot be written", e);
         }
     }
 
     /// Removes all files. The manifest is removed first, so that a partly removed backup does not look complete.
-    void remove() {
+    void removeFiles() {
         try (var files = Files.list(path)) {
-            Files.deleteIfExists(path.resolve(MANIFEST));
+            Files.deleteIfExists(path.resolve(MANIFEST_FILE));
             for (var file : files.toList()) {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            throw failed("has files that cannot be removed", e);
+            throw failure("has files that cannot be removed", e);
         }
     }
 
     /// @throws OperatorException if there is no complete backup, or if its format is newer
-    BackupManifest manifest() {
-        var file = path.resolve(MANIFEST);
+    BackupManifest readManifest() {
+        var file = path.resolve(MANIFEST_FILE);
         if (!Files.exists(file)) {
-            throw new OperatorException(path + " holds no complete backup: there is no " + MANIFEST);
+            throw new OperatorException(path + " holds no complete backup: there is no " + MANIFEST_FILE);
         }
         try {
             var text = MAPPER.readTree(file.toFile());
@@ -119,13 +119,13 @@ final class BackupDirectory {
                 }
             }
             var manifest = MAPPER.treeToValue(text, BackupManifest.class);
-            if (manifest.format() != BackupManifest.FORMAT) {
+            if (manifest.format() != BackupManifest.FORMAT_VERSION) {
                 throw new OperatorException("%s has format %d, and this tool knows %d"
-                        .formatted(file, manifest.format(), BackupManifest.FORMAT));
+                        .formatted(file, manifest.format(), BackupManifest.FORMAT_VERSION));
             }
             return manifest;
         } catch (IOException | JacksonException e) {
-            throw failed("has a damaged " + MANIFEST, e);
+            throw failure("has a damaged " + MANIFEST_FILE, e);
         }
     }
 
@@ -135,12 +135,12 @@ final class BackupDirectory {
     void verify(BackupManifest.Shard shard) {
         if (!shard.file().matches("[A-Za-z0-9._-]+")) {
             throw new OperatorException(
-                    path + " has a damaged " + MANIFEST + ": it names a file '" + shard.file() + "'");
+                    path + " has a damaged " + MANIFEST_FILE + ": it names a file '" + shard.file() + "'");
         }
         if (!sha256(shard.file()).equals(shard.sha256())) {
             throw new OperatorException(file(shard.file()) + " is damaged: its SHA-256 is not that of the manifest");
         }
-        var found = contents(shard.file());
+        var found = countContents(shard.file());
         if (!found.equals(new Contents(shard.keys(), shard.libraries()))) {
             throw new OperatorException("%s holds %d keys and %d libraries, and should hold %d and %d"
                     .formatted(file(shard.file()), found.keys, found.libraries, shard.keys(), shard.libraries()));
@@ -148,19 +148,19 @@ final class BackupDirectory {
     }
 
     String sha256(String name) {
-        var digest = digest();
+        var digest = newSha256Digest();
         var chunk = ByteBuffer.allocate(CHUNK_BYTES);
         try (var file = FileChannel.open(path.resolve(name))) {
             while (file.read(chunk.clear()) >= 0) {
                 digest.update(chunk.flip());
             }
         } catch (IOException e) {
-            throw failed("cannot be read", e);
+            throw failure("cannot be read", e);
         }
         return HexFormat.of().formatHex(digest.digest());
     }
 
-    static MessageDigest digest() {
+    static MessageDigest newSha256Digest() {
         try {
             return MessageDigest.getInstance("SHA-256");
         } catch (NoSuchAlgorithmException e) {
@@ -169,39 +169,39 @@ final class BackupDirectory {
     }
 
     /// Counts the content of a file, which also checks the checksum in the file.
-    Contents contents(String name) {
+    Contents countContents(String name) {
         var counted = new RdbContents();
-        read(name, counted);
+        readFile(name, counted);
         if (!Set.of(0).containsAll(counted.databases())) {
             throw new OperatorException(
                     "the backup has keys in databases " + counted.databases() + ", and a cluster has only database 0");
         }
-        return new Contents(counted.keys(), counted.libraries());
+        return new Contents(counted.keyCount(), counted.libraryCount());
     }
 
     /// Passes the functions and keys of a shard to a visitor, without its copies of other shards' keys. These may
     /// be old or deleted.
     ///
     /// @param isWanted selects the slots whose keys the visitor gets
-    void read(BackupManifest.Shard shard, IntPredicate isWanted, RdbFile.Visitor visitor) {
+    void readShard(BackupManifest.Shard shard, IntPredicate isWanted, RdbFile.Visitor visitor) {
         var copies = shard.slotsOfCopies();
-        read(shard.file(), new RdbFile.Visitor() {
+        readFile(shard.file(), new RdbFile.Visitor() {
             @Override
-            public void library(byte[] text) {
-                visitor.library(text);
+            public void onLibrary(byte[] text) {
+                visitor.onLibrary(text);
             }
 
             @Override
-            public void entry(RdbFile.Entry entry) {
+            public void onEntry(RdbFile.Entry entry) {
                 if (!copies.get(entry.slot()) && isWanted.test(entry.slot())) {
-                    visitor.entry(entry);
+                    visitor.onEntry(entry);
                 }
             }
         });
     }
 
     /// Passes the content of a file to a visitor.
-    void read(String name, RdbFile.Visitor visitor) {
+    void readFile(String name, RdbFile.Visitor visitor) {
         try (var file = new RdbFile(path.resolve(name))) {
             file.read(visitor);
         } catch (IOException e) {
@@ -209,7 +209,7 @@ final class BackupDirectory {
         }
     }
 
-    private OperatorException failed(String what, Exception e) {
+    private OperatorException failure(String what, Exception e) {
         return new OperatorException("%s %s: %s".formatted(path, what, e.getMessage()));
     }
 }

@@ -9,11 +9,11 @@ import java.util.List;
 
 /// The description of a backup. It is written last, so a backup without it is not complete.
 ///
-/// @param format version of the format of this file and of the directory, [#FORMAT]
+/// @param format version of the format of this file and of the directory, [#FORMAT_VERSION]
 /// @param mapVersion version of the cluster map at the moment of the snapshots
 /// @param heldMs how long writes were paused
 record BackupManifest(int format, String software, String created, long mapVersion, double heldMs, List<Shard> shards) {
-    static final int FORMAT = 1;
+    static final int FORMAT_VERSION = 1;
 
     /// One shard's data.
     ///
@@ -50,7 +50,7 @@ record BackupManifest(int format, String software, String created, long mapVersi
     ///
     /// This does not include all slots of other shards, because a slot that moves key by key has valid keys in two
     /// shards.
-    static String copies(ClusterMap map, ShardEntry shard) {
+    static String copiedSlotRanges(ClusterMap map, ShardEntry shard) {
         var copies = SlotRanges.of(shard.getMovedAwayList());
         for (var transfer : map.getTransfersList()) {
             if (transfer.getTarget().equals(shard.getId())) {
@@ -60,11 +60,11 @@ record BackupManifest(int format, String software, String created, long mapVersi
         return SlotRanges.format(SlotRanges.fromBitSet(copies));
     }
 
-    long keys() {
+    long totalKeys() {
         return shards.stream().mapToLong(Shard::keys).sum();
     }
 
-    long bytes() {
+    long totalBytes() {
         return shards.stream().mapToLong(Shard::bytes).sum();
     }
 }

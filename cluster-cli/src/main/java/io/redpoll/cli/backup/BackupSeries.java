@@ -17,34 +17,34 @@ import java.util.List;
 ///
 /// A backup has the suffix `.part` until it is complete. Only complete backups are counted and removed.
 final class BackupSeries {
-    private static final DateTimeFormatter NAME =
+    private static final DateTimeFormatter NAME_FORMAT =
             DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HH-mm-ss'Z'").withZone(ZoneOffset.UTC);
     private static final String NAME_PATTERN = "\\d{4}-\\d\\d-\\d\\dT\\d\\d-\\d\\d-\\d\\dZ";
 
     private final Path path;
-    private final int countMax;
-    private final String name;
+    private final int backupsToKeep;
+    private final String nextBackupName;
 
-    /// @param countMax how many backups to keep; at least 1
+    /// @param backupsToKeep how many backups to keep; at least 1
     /// @param now determines the name of the next backup
-    BackupSeries(Path path, int countMax, Instant now) {
+    BackupSeries(Path path, int backupsToKeep, Instant now) {
         this.path = path;
-        this.countMax = countMax;
-        this.name = NAME.format(now);
+        this.backupsToKeep = backupsToKeep;
+        this.nextBackupName = NAME_FORMAT.format(now);
     }
 
     /// The directory for the next backup.
-    Path unfinished() {
-        return path.resolve(name + ".part");
+    Path unfinishedDirectory() {
+        return path.resolve(nextBackupName + ".part");
     }
 
     /// Renames the complete backup to its final name.
-    Path finish() {
+    Path renameToFinalName() {
         try {
-            return Files.move(unfinished(), path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+            return Files.move(unfinishedDirectory(), path.resolve(nextBackupName), StandardCopyOption.ATOMIC_MOVE);
         } catch (IOException e) {
             throw new OperatorException("The backup in %s is complete, but cannot be renamed to %s: %s"
-                    .formatted(unfinished(), name, e.getMessage()));
+                    .formatted(unfinishedDirectory(), nextBackupName, e.getMessage()));
         }
     }
 
@@ -54,9 +54,9 @@ final class BackupSeries {
     List<Path> removeOldest() {
         var removed = new ArrayList<Path>();
         try {
-            var backups = backups();
-            for (var backup : backups.subList(0, Math.max(0, backups.size() - countMax))) {
-                new BackupDirectory(backup).remove();
+            var backups = listBackups();
+            for (var backup : backups.subList(0, Math.max(0, backups.size() - backupsToKeep))) {
+                new BackupDirectory(backup).removeFiles();
                 Files.delete(backup);
                 removed.add(backup);
             }
@@ -68,26 +68,28 @@ final class BackupSeries {
 
     /// All complete backups, oldest first. A backup whose name is a later time than that of the new backup was made
     /// before the clock was set back, so such backups count as the oldest.
-    private List<Path> backups() throws IOException {
+    private List<Path> listBackups() throws IOException {
         try (var entries = Files.list(path)) {
             return entries.filter(entry -> entry.getFileName().toString().matches(NAME_PATTERN))
                     .filter(BackupSeries::isBackup)
-                    .sorted(Comparator.comparing(this::isLater).reversed().thenComparing(Comparator.naturalOrder()))
+                    .sorted(Comparator.comparing(this::isNamedInFuture)
+                            .reversed()
+                            .thenComparing(Comparator.naturalOrder()))
                     .toList();
         }
     }
 
-    private boolean isLater(Path backup) {
-        return backup.getFileName().toString().compareTo(name) > 0;
+    private boolean isNamedInFuture(Path backup) {
+        return backup.getFileName().toString().compareTo(nextBackupName) > 0;
     }
 
     /// Whether a directory contains a complete backup, and nothing else.
     private static boolean isBackup(Path directory) {
         try (var files = Files.list(directory)) {
             var expected = new HashSet<Path>();
-            expected.add(directory.resolve(BackupDirectory.MANIFEST));
+            expected.add(directory.resolve(BackupDirectory.MANIFEST_FILE));
             new BackupDirectory(directory)
-                    .manifest()
+                    .readManifest()
                     .shards()
                     .forEach(shard -> expected.add(directory.resolve(shard.file())));
             return expected.containsAll(files.toList());

@@ -51,20 +51,20 @@ public final class RestoreCommand implements Callable<Integer> {
             arity = "0..*",
             paramLabel = "HOST:PORT",
             description = "The empty nodes of a new cluster, as for create.")
-    private List<HostAndPort> addresses = List.of();
+    private List<HostAndPort> newNodes = List.of();
 
     @Option(names = "--from", required = true, paramLabel = "DIR", description = "The directory of a backup.")
-    private Path from = Path.of("");
+    private Path backupPath = Path.of("");
 
     @Option(
             names = "--into",
             paramLabel = "HOST:PORT",
             description = "Any node or sentinel of an existing cluster. Keys of the backup replace keys with the same"
                     + " name.")
-    private @Nullable HostAndPort into;
+    private @Nullable HostAndPort existingClusterSeed;
 
     @Mixin
-    private NewCluster creation = new NewCluster();
+    private NewCluster newCluster = new NewCluster();
 
     public RestoreCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -72,22 +72,24 @@ public final class RestoreCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        if (addresses.isEmpty() == (into == null)) {
+        if (newNodes.isEmpty() == (existingClusterSeed == null)) {
             throw new CommandLine.ParameterException(
                     spec.commandLine(), "Give either the nodes of a new cluster, or an existing cluster with --into");
         }
-        var directory = new BackupDirectory(from);
-        var manifest = directory.manifest();
-        progress("verifying");
+        var directory = new BackupDirectory(backupPath);
+        var manifest = directory.readManifest();
+        showProgress("verifying");
         manifest.shards().forEach(directory::verify);
-        try (var channels = new RpcChannels(creation.options().credentials())) {
-            var cluster = into == null ? creation.create(terminal, addresses, channels) : existing(into, channels);
+        try (var channels = new RpcChannels(newCluster.options().credentials())) {
+            var cluster = existingClusterSeed == null
+                    ? newCluster.create(terminal, newNodes, channels)
+                    : confirmExistingCluster(existingClusterSeed, channels);
             if (cluster == null) {
                 return 1;
             }
             long began = System.nanoTime();
             fill(cluster, directory, manifest);
-            done(cluster, manifest, (System.nanoTime() - began) / 1_000_000);
+            printResult(cluster, manifest, (System.nanoTime() - began) / 1_000_000);
             return 0;
         }
     }
@@ -95,26 +97,30 @@ public final class RestoreCommand implements Callable<Integer> {
     /// Waits for the cluster if it is still being created.
     ///
     /// @return null if the operator answered no
-    private @Nullable ClusterView existing(HostAndPort seed, RpcChannels channels) {
-        var cluster = creation.serving()
-                .await(() -> creation.options().sentinels(seed, channels).map(), channels, this::progress);
+    private @Nullable ClusterView confirmExistingCluster(HostAndPort seed, RpcChannels channels) {
+        var cluster = newCluster
+                .readyWaiter()
+                .awaitReady(
+                        () -> newCluster.options().findSentinels(seed, channels).readMap(),
+                        channels,
+                        this::showProgress);
         var question = "The cluster has %s keys. Restore into it, and replace keys that the backup has, too?"
-                .formatted(Terminal.figure(cluster.keys()));
-        return creation.approval().isGiven(terminal, question) ? cluster : null;
+                .formatted(Terminal.formatNumber(cluster.totalKeys()));
+        return newCluster.approval().confirm(terminal, question) ? cluster : null;
     }
 
     /// A slot that moves key by key, or whose move was cancelled, can have the same key in two files. Clients saw
     /// the owner's value, so that one is sent last.
     private void fill(ClusterView cluster, BackupDirectory directory, BackupManifest manifest) {
         var shared = ConcurrentHashMap.<Integer>newKeySet();
-        send(cluster, directory, manifest, (slot, isOwn) -> {
+        sendKeys(cluster, directory, manifest, (slot, isOwn) -> {
             if (!isOwn) {
                 shared.add(slot);
             }
             return true;
         });
         if (!shared.isEmpty()) {
-            send(cluster, directory, manifest, (slot, isOwn) -> isOwn && shared.contains(slot));
+            sendKeys(cluster, directory, manifest, (slot, isOwn) -> isOwn && shared.contains(slot));
         }
     }
 
@@ -125,45 +131,47 @@ public final class RestoreCommand implements Callable<Integer> {
         boolean includes(int slot, boolean isOwn);
     }
 
-    private void send(ClusterView cluster, BackupDirectory directory, BackupManifest manifest, Selection selection) {
+    private void sendKeys(
+            ClusterView cluster, BackupDirectory directory, BackupManifest manifest, Selection selection) {
         var keys = new AtomicLong();
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : manifest.shards()) {
                 var own = SlotRanges.parse(shard.slots());
                 tasks.begin(() -> {
-                    try (var sender = KeySender.to(cluster, creation.options().credentials(), keys)) {
-                        directory.read(shard, slot -> selection.includes(slot, own.get(slot)), sender);
+                    try (var sender =
+                            KeySender.connect(cluster, newCluster.options().credentials(), keys)) {
+                        directory.readShard(shard, slot -> selection.includes(slot, own.get(slot)), sender);
                         sender.flush();
                     }
                     return true;
                 });
             }
-            tasks.await(() -> progress(
-                    "restored %s of %s keys".formatted(Terminal.figure(keys.get()), Terminal.figure(manifest.keys()))));
+            tasks.awaitAll(() -> showProgress("restored %s of %s keys"
+                    .formatted(Terminal.formatNumber(keys.get()), Terminal.formatNumber(manifest.totalKeys()))));
         } catch (OperatorException e) {
             throw new OperatorException(
                     e.getMessage() + "; the cluster has only a part of the backup: restore again, with --into");
         }
     }
 
-    private void progress(String text) {
-        creation.options().progress(terminal).accept(text);
+    private void showProgress(String text) {
+        newCluster.options().progressPrinter(terminal).accept(text);
     }
 
-    private void done(ClusterView cluster, BackupManifest manifest, long milliseconds) {
+    private void printResult(ClusterView cluster, BackupManifest manifest, long milliseconds) {
         int shards = cluster.map().getShardsCount();
-        if (creation.options().isJson()) {
+        if (newCluster.options().isJson()) {
             Json.print(
                     terminal,
                     Json.object()
                             .put("shards", shards)
-                            .put("keys", manifest.keys())
+                            .put("keys", manifest.totalKeys())
                             .put("milliseconds", milliseconds));
         } else {
-            terminal.line("%s %s keys are in %d shards, in %.1f s"
+            terminal.printLine("%s %s keys are in %d shards, in %.1f s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            Terminal.figure(manifest.keys()),
+                            Terminal.formatNumber(manifest.totalKeys()),
                             shards,
                             milliseconds / 1e3));
         }

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 /// One master's part in a backup: it is asked to get ready, then to begin the snapshot, then to send the file.
 final class ShardSnapshotCall implements AutoCloseable {
     /// How many parts of the file may be in transit while one part is being written to disk.
-    private static final int WINDOW = 4;
+    private static final int PARTS_IN_FLIGHT_MAX = 4;
 
     private final HostAndPort master;
     private final Replies replies = new Replies();
@@ -38,8 +38,8 @@ final class ShardSnapshotCall implements AutoCloseable {
 
     /// Waits until the node is ready, which means that it is not making another snapshot.
     void awaitReady(long deadlineNs) {
-        if (!replies.next(deadlineNs).hasReady()) {
-            throw unexpected();
+        if (!replies.awaitReply(deadlineNs).hasReady()) {
+            throw unexpectedReply();
         }
     }
 
@@ -50,23 +50,23 @@ final class ShardSnapshotCall implements AutoCloseable {
     }
 
     CutMade awaitSnapshotStart(long deadlineNs) {
-        var reply = replies.next(deadlineNs);
+        var reply = replies.awaitReply(deadlineNs);
         if (!reply.hasCut()) {
-            throw unexpected();
+            throw unexpectedReply();
         }
         return reply.getCut();
     }
 
     /// The next part of the file.
     FilePart awaitPart(long deadlineNs) {
-        var reply = replies.next(deadlineNs);
+        var reply = replies.awaitReply(deadlineNs);
         if (!reply.hasPart()) {
-            throw unexpected();
+            throw unexpectedReply();
         }
         return reply.getPart();
     }
 
-    private OperatorException unexpected() {
+    private OperatorException unexpectedReply() {
         return new OperatorException(master.displayText() + " sent an unexpected reply");
     }
 
@@ -84,7 +84,7 @@ final class ShardSnapshotCall implements AutoCloseable {
         @Override
         public void beforeStart(ClientCallStreamObserver<BackupRequest> stream) {
             requests = stream;
-            stream.disableAutoRequestWithInitial(WINDOW);
+            stream.disableAutoRequestWithInitial(PARTS_IN_FLIGHT_MAX);
         }
 
         /// The stream of requests to the node. Available once the call has started.
@@ -96,7 +96,7 @@ final class ShardSnapshotCall implements AutoCloseable {
             requests().onNext(request);
         }
 
-        BackupReply next(long deadlineNs) {
+        BackupReply awaitReply(long deadlineNs) {
             try {
                 var next = received.poll(Math.max(0, deadlineNs - System.nanoTime()), TimeUnit.NANOSECONDS);
                 if (next instanceof BackupReply reply) {
@@ -126,7 +126,7 @@ final class ShardSnapshotCall implements AutoCloseable {
         public void onError(Throwable broken) {
             received.add(
                     broken instanceof StatusRuntimeException status
-                            ? RpcChannels.reason(status)
+                            ? RpcChannels.failureReason(status)
                             : String.valueOf(broken.getMessage()));
         }
 

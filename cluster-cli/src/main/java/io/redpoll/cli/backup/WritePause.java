@@ -16,7 +16,7 @@ final class WritePause implements AutoCloseable {
     private static final byte[] CLIENT = "CLIENT".getBytes(US_ASCII);
 
     private final List<ServerConnection> masters = new ArrayList<>();
-    private boolean holds;
+    private boolean isPaused;
 
     /// Connects; does not pause anything yet.
     WritePause(List<HostAndPort> addresses, Credentials credentials) {
@@ -30,16 +30,19 @@ final class WritePause implements AutoCloseable {
 
     /// Returns when all masters have begun their pause. The first ones may have ended it by then.
     void begin(Duration time) {
-        holds = true;
-        all("PAUSE".getBytes(US_ASCII), Long.toString(time.toMillis()).getBytes(US_ASCII), "WRITE".getBytes(US_ASCII));
+        isPaused = true;
+        sendClientCommandToAll(
+                "PAUSE".getBytes(US_ASCII),
+                Long.toString(time.toMillis()).getBytes(US_ASCII),
+                "WRITE".getBytes(US_ASCII));
     }
 
     /// Ends the pause. A master that does not answer ends it after the timeout.
     void end() {
-        if (!holds) {
+        if (!isPaused) {
             return;
         }
-        holds = false;
+        isPaused = false;
         for (var master : masters) {
             try {
                 master.call(List.of("CLIENT", "UNPAUSE"));
@@ -49,13 +52,13 @@ final class WritePause implements AutoCloseable {
         }
     }
 
-    private void all(byte[]... words) {
+    private void sendClientCommandToAll(byte[]... words) {
         var command = new byte[words.length + 1][];
         command[0] = CLIENT;
         System.arraycopy(words, 0, command, 1, words.length);
         masters.forEach(master -> master.send(command));
         for (var master : masters) {
-            var reply = master.replies(1).getFirst();
+            var reply = master.readReplies(1).getFirst();
             if (!"OK".equals(reply)) {
                 throw new OperatorException(master.address().displayText() + " does not pause writes: " + reply);
             }

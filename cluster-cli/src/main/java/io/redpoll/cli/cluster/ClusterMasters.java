@@ -17,10 +17,10 @@ public final class ClusterMasters {
     /// Asks a node for the masters with CLUSTER SLOTS, so only the node's client port is needed.
     ///
     /// @throws OperatorException if a slot has no master
-    public static Map<HostAndPort, BitSet> of(ServerConnection asked) {
+    public static Map<HostAndPort, BitSet> of(ServerConnection node) {
         var masters = new LinkedHashMap<HostAndPort, BitSet>();
         var all = new BitSet(HashSlot.COUNT);
-        if (asked.call(List.of("CLUSTER", "SLOTS")) instanceof List<?> ranges) {
+        if (node.call(List.of("CLUSTER", "SLOTS")) instanceof List<?> ranges) {
             for (var each : ranges) {
                 if (each instanceof List<?> range
                         && range.size() > 2
@@ -31,7 +31,7 @@ public final class ClusterMasters {
                         && last < HashSlot.COUNT
                         && range.get(2) instanceof List<?> master
                         && master.size() > 1) {
-                    var slots = masters.computeIfAbsent(address(asked, master), key -> new BitSet(HashSlot.COUNT));
+                    var slots = masters.computeIfAbsent(address(node, master), key -> new BitSet(HashSlot.COUNT));
                     slots.set(first.intValue(), last.intValue() + 1);
                     all.or(slots);
                 }
@@ -39,16 +39,16 @@ public final class ClusterMasters {
         }
         if (all.cardinality() < HashSlot.COUNT) {
             throw new OperatorException("the cluster of %s serves only %d of 16384 slots: repair it first"
-                    .formatted(asked.address().displayText(), all.cardinality()));
+                    .formatted(node.address().displayText(), all.cardinality()));
         }
         return masters;
     }
 
     /// The address of a master. A node that does not know its own address leaves it empty.
-    private static HostAndPort address(ServerConnection asked, List<?> master) {
+    private static HostAndPort address(ServerConnection node, List<?> master) {
         var host = master.get(0) instanceof String named && !named.isEmpty() && !named.equals("?")
                 ? named
-                : asked.address().host();
+                : node.address().host();
         return AddressParser.parse(host + ":" + master.get(1));
     }
 }

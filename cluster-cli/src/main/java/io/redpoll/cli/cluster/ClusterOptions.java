@@ -55,12 +55,12 @@ public final class ClusterOptions {
     }
 
     /// Shows the progress of a command, unless the output is JSON.
-    public Consumer<String> progress(Terminal terminal) {
-        return isJson ? _ -> {} : terminal::progress;
+    public Consumer<String> progressPrinter(Terminal terminal) {
+        return isJson ? _ -> {} : terminal::showProgress;
     }
 
     /// The same options with the credentials of another user.
-    public ClusterOptions with(Credentials others) {
+    public ClusterOptions withCredentials(Credentials others) {
         return of(others, sentinels);
     }
 
@@ -95,32 +95,32 @@ public final class ClusterOptions {
     /// The sentinels of the cluster.
     ///
     /// @param seed any node or sentinel; null for the default node
-    public Sentinels sentinels(@Nullable HostAndPort seed, RpcChannels channels) {
+    public Sentinels findSentinels(@Nullable HostAndPort seed, RpcChannels channels) {
         if (!sentinels.isEmpty()) {
             return new Sentinels(sentinels, credentials, channels);
         }
-        var known = knownBy(nodeOrDefault(seed), channels);
+        var known = sentinelsKnownBy(nodeOrDefault(seed), channels);
         if (known.addresses().isEmpty()) {
-            throw new OperatorException(Sentinels.NO_CLUSTER);
+            throw new OperatorException(Sentinels.NO_CLUSTER_MESSAGE);
         }
         return known;
     }
 
     /// The sentinels that a node names in its configuration or its map, or the process itself if it is a sentinel.
-    private Sentinels knownBy(HostAndPort process, RpcChannels channels) {
+    private Sentinels sentinelsKnownBy(HostAndPort process, RpcChannels channels) {
         StatusReply status;
         try {
-            status = Sentinels.statusWithMap(process, channels, Sentinels.READ_SECONDS);
+            status = Sentinels.statusWithMap(process, channels, Sentinels.READ_TIMEOUT_SECONDS);
         } catch (StatusRuntimeException e) {
-            return asSentinel(process, e, channels);
+            return queryAsSentinel(process, e, channels);
         }
         if (!status.getClusterEnabled()) {
             throw new OperatorException(
                     process.displayText() + " runs without a cluster: start it with --cluster-enabled yes");
         }
         try (var resp = new ServerConnection(process, credentials)) {
-            var configured = Sentinels.knownBy(resp);
-            var listed = Sentinels.inMap(status.getMap(), !configured.isEmpty());
+            var configured = Sentinels.addressesConfiguredOn(resp);
+            var listed = Sentinels.addressesInMap(status.getMap(), !configured.isEmpty());
             return Sentinels.of(listed.isEmpty() ? configured : listed, status.getMap(), credentials, channels);
         } catch (NoAnswerException e) {
             throw new OperatorException(e.getMessage() + OTHER_NODE_HINT);
@@ -129,38 +129,40 @@ public final class ClusterOptions {
         }
     }
 
-    /// @param asNode why the process did not answer as a node
-    private Sentinels asSentinel(HostAndPort process, StatusRuntimeException asNode, RpcChannels channels) {
-        var failure = asNode;
-        if (asNode.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED) {
+    /// @param nodeFailure why the process did not answer as a node
+    private Sentinels queryAsSentinel(HostAndPort process, StatusRuntimeException nodeFailure, RpcChannels channels) {
+        var failure = nodeFailure;
+        if (nodeFailure.getStatus().getCode() != Status.Code.DEADLINE_EXCEEDED) {
             try {
                 var map = ControlGrpc.newBlockingStub(channels.toSentinel(process))
-                        .withDeadlineAfter(Sentinels.READ_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(Sentinels.READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .getMap(GetMapRequest.getDefaultInstance());
                 return Sentinels.of(List.of(process), map, credentials, channels);
             } catch (StatusRuntimeException e) {
-                failure = RpcChannels.reason(asNode).contains("is a sentinel") ? e : asNode;
+                failure = RpcChannels.failureReason(nodeFailure).contains("is a sentinel") ? e : nodeFailure;
             }
         }
-        throw new OperatorException(process.displayText() + " " + RpcChannels.failure(failure)
+        throw new OperatorException(process.displayText() + " " + RpcChannels.describeFailure(failure)
                 + (PeerErrors.isDenied(failure) ? "" : OTHER_NODE_HINT));
     }
 
     /// The map that a node or its sentinels have; null if they know no cluster.
     @Nullable
-    public ClusterMap mapIfAny(HostAndPort node, RpcChannels channels) {
-        var known = sentinels.isEmpty() ? knownBy(node, channels) : new Sentinels(sentinels, credentials, channels);
+    public ClusterMap readMapOrNull(HostAndPort node, RpcChannels channels) {
+        var known = sentinels.isEmpty()
+                ? sentinelsKnownBy(node, channels)
+                : new Sentinels(sentinels, credentials, channels);
         if (known.addresses().isEmpty()) {
             return null;
         }
-        var map = known.map();
+        var map = known.readMap();
         return map.getShardsCount() == 0 ? null : map;
     }
 
     /// The cluster map of the sentinels; if none answers, the newest one of the nodes.
     ///
     /// @throws OperatorException if there is no cluster yet
-    public ClusterMap map(@Nullable HostAndPort seed, RpcChannels channels) {
-        return sentinels(seed, channels).latestMap();
+    public ClusterMap readMap(@Nullable HostAndPort seed, RpcChannels channels) {
+        return findSentinels(seed, channels).latestMap();
     }
 }

@@ -41,7 +41,7 @@ public final class ClusterReadyWaiter {
         /// Sleeps until the next check, or throws if the deadline has passed.
         ///
         /// @param missing what has not happened yet; the end of the error message
-        public void pause(String missing) {
+        public void sleepOrThrow(String missing) {
             if (System.nanoTime() - atNs > 0) {
                 throw new OperatorException("after %d s %s".formatted(seconds, missing));
             }
@@ -58,7 +58,7 @@ public final class ClusterReadyWaiter {
     ///
     /// @param map supplies the cluster map; it fails or returns an empty map as long as there is no cluster
     /// @param progress receives a description of the progress
-    public ClusterView await(Supplier<ClusterMap> map, RpcChannels channels, Consumer<String> progress) {
+    public ClusterView awaitReady(Supplier<ClusterMap> map, RpcChannels channels, Consumer<String> progress) {
         var deadline = begin();
         while (true) {
             String missing;
@@ -66,14 +66,14 @@ public final class ClusterReadyWaiter {
                 var view = ClusterView.of(map.get(), channels);
                 var absent = Absent.of(view);
                 if (view.map().getShardsCount() == 0 || !absent.isEmpty()) {
-                    progress.accept(absent.progress(view));
+                    progress.accept(absent.progressText(view));
                     missing = view.map().getShardsCount() == 0
                             ? "there is still no cluster"
-                            : "these are still missing: " + absent.text(view);
+                            : "these are still missing: " + absent.nodeListText(view);
                 } else {
-                    var problems = EmbeddedGroupCheck.problems(view, channels, Sentinels.READ_SECONDS);
+                    var problems = EmbeddedGroupCheck.findProblems(view, channels, Sentinels.READ_TIMEOUT_SECONDS);
                     if (problems.isEmpty()) {
-                        progress.accept(absent.progress(view));
+                        progress.accept(absent.progressText(view));
                         return view;
                     }
                     progress.accept("waiting until a failover is possible: " + problems.getFirst());
@@ -82,7 +82,7 @@ public final class ClusterReadyWaiter {
             } catch (OperatorException e) {
                 missing = "the cluster still cannot be asked: " + e.getMessage();
             }
-            deadline.pause(missing);
+            deadline.sleepOrThrow(missing);
         }
     }
 
@@ -111,7 +111,7 @@ public final class ClusterReadyWaiter {
             return masters.isEmpty() && replicas.isEmpty();
         }
 
-        String progress(ClusterView view) {
+        String progressText(ClusterView view) {
             int shards = view.map().getShardsCount();
             if (shards == 0) {
                 return "waiting until there is a cluster";
@@ -123,7 +123,7 @@ public final class ClusterReadyWaiter {
                     .formatted(shards - masters.size(), shards, allReplicas - replicas.size(), allReplicas);
         }
 
-        String text(ClusterView view) {
+        String nodeListText(ClusterView view) {
             var nodes = new ArrayList<String>();
             masters.forEach(id -> nodes.add("master " + view.address(id).displayText()));
             replicas.forEach(id -> nodes.add("replica " + view.address(id).displayText()));

@@ -24,45 +24,46 @@ import org.jspecify.annotations.Nullable;
 /// The state of a cluster: the sentinels' map, and the status of each node.
 ///
 /// @param statuses the status of each node by its id; nodes that do not answer are in `silent` instead, with the reason
-public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map<String, String> silent) {
-    private static final long STATUS_SECONDS = 10;
+public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map<String, String> silentNodeErrors) {
+    private static final long STATUS_TIMEOUT_SECONDS = 10;
 
     /// Asks all nodes of a map in parallel.
     public static ClusterView of(ClusterMap map, RpcChannels channels) {
-        return of(map, channels, STATUS_SECONDS);
+        return of(map, channels, STATUS_TIMEOUT_SECONDS);
     }
 
     /// Asks all nodes of a map in parallel, with a timeout.
     ///
-    /// @param seconds how long to wait for a node's answer
-    public static ClusterView of(ClusterMap map, RpcChannels channels, long seconds) {
+    /// @param timeoutSeconds how long to wait for a node's answer
+    public static ClusterView of(ClusterMap map, RpcChannels channels, long timeoutSeconds) {
         var answers = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
         for (var node : map.getNodesList()) {
-            answers.put(node.getId(), status(channels.address(node), channels, seconds));
+            answers.put(node.getId(), requestStatus(channels.address(node), channels, timeoutSeconds));
         }
         var statuses = new HashMap<String, StatusReply>();
         var silent = new HashMap<String, String>();
         answers.forEach((id, answer) -> {
             try {
-                statuses.put(id, await(answer));
+                statuses.put(id, awaitStatus(answer));
             } catch (StatusRuntimeException e) {
-                silent.put(id, RpcChannels.reason(e));
+                silent.put(id, RpcChannels.failureReason(e));
             }
         });
         return new ClusterView(map, Map.copyOf(statuses), Map.copyOf(silent));
     }
 
-    public static ListenableFuture<StatusReply> status(HostAndPort address, RpcChannels channels) {
-        return status(address, channels, STATUS_SECONDS);
+    public static ListenableFuture<StatusReply> requestStatus(HostAndPort address, RpcChannels channels) {
+        return requestStatus(address, channels, STATUS_TIMEOUT_SECONDS);
     }
 
-    public static ListenableFuture<StatusReply> status(HostAndPort address, RpcChannels channels, long seconds) {
-        return ShardGrpc.newFutureStub(channels.to(address))
-                .withDeadlineAfter(seconds, TimeUnit.SECONDS)
+    public static ListenableFuture<StatusReply> requestStatus(
+            HostAndPort address, RpcChannels channels, long timeoutSeconds) {
+        return ShardGrpc.newFutureStub(channels.toNode(address))
+                .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS)
                 .status(StatusRequest.getDefaultInstance());
     }
 
-    public static StatusReply await(ListenableFuture<StatusReply> answer) {
+    public static StatusReply awaitStatus(ListenableFuture<StatusReply> answer) {
         try {
             return answer.get();
         } catch (ExecutionException e) {
@@ -96,17 +97,17 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     @Nullable
     public ShardEntry shardOf(String nodeId) {
         return map.getShardsList().stream()
-                .filter(shard -> members(shard).contains(nodeId))
+                .filter(shard -> memberIds(shard).contains(nodeId))
                 .findFirst()
                 .orElse(null);
     }
 
     /// The shard of a node.
     ///
-    /// @param name identifies the node, as for [#find(String)]
+    /// @param name identifies the node, as for [#findNode(String)]
     /// @throws OperatorException if the node is in no shard
     public ShardEntry requireShardOf(String name) {
-        var shard = shardOf(find(name).getId());
+        var shard = shardOf(findNode(name).getId());
         if (shard == null) {
             throw new OperatorException("node " + name + " is in no shard");
         }
@@ -114,7 +115,7 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     }
 
     /// The total number of keys of all masters that answered.
-    public long keys() {
+    public long totalKeys() {
         return map.getShardsList().stream()
                 .map(shard -> status(shard.getMaster()))
                 .filter(Objects::nonNull)
@@ -127,7 +128,7 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     }
 
     /// The ids of the shard's nodes, with the master first.
-    public static List<String> members(ShardEntry shard) {
+    public static List<String> memberIds(ShardEntry shard) {
         var members = new ArrayList<String>();
         members.add(shard.getMaster());
         members.addAll(shard.getReplicasList());
@@ -135,7 +136,7 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     }
 
     /// Finds a node by its address, its id or the beginning of its id.
-    public NodeEntry find(String text) {
+    public NodeEntry findNode(String text) {
         var found = map.getNodesList().stream()
                 .filter(node -> HostAndPort.of(node).displayText().equals(text)
                         || (node.getHostname() + ":" + node.getPort()).equals(text)

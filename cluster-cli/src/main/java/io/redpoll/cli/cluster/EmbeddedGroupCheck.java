@@ -14,8 +14,8 @@ public final class EmbeddedGroupCheck {
 
     /// What is still missing; empty if nothing is, or if the cluster has sentinel processes or fewer than three nodes.
     ///
-    /// @param seconds how long to wait for a node's answer
-    public static List<String> problems(ClusterView view, RpcChannels channels, long seconds) {
+    /// @param timeoutSeconds how long to wait for a node's answer
+    public static List<String> findProblems(ClusterView view, RpcChannels channels, long timeoutSeconds) {
         var map = view.map();
         if (EmbeddedSentinel.isGroupForming(map)) {
             return List.of("only %d of %d sentinels in the nodes %s joined"
@@ -32,8 +32,8 @@ public final class EmbeddedGroupCheck {
                 .filter(node -> view.status(node.getId()) != null)
                 .toList();
         var problems = new ConcurrentSkipListSet<String>();
-        Parallel.ask(answering, node -> {
-            int known = Sentinels.mapOfNode(channels.address(node), channels, seconds)
+        Parallel.askAll(answering, node -> {
+            int known = Sentinels.mapOfNode(channels.address(node), channels, timeoutSeconds)
                     .getSentinelsCount();
             if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE)) {
                 problems.add("node %s knows only %d of %d sentinels"

@@ -1,6 +1,6 @@
 package io.redpoll.cli.cluster;
 
-import static io.redpoll.cli.connection.Pipeline.words;
+import static io.redpoll.cli.connection.Pipeline.toArguments;
 
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.Pipeline;
@@ -15,63 +15,63 @@ import java.util.stream.Stream;
 
 /// Sends keys to the masters of their slots with RESTORE, with pipelining. Replaces existing keys. Used by one thread.
 public final class KeySender implements RdbFile.Visitor, AutoCloseable {
-    private static final int LARGE_BYTES = 1 << 20;
+    private static final int STREAMED_PAYLOAD_BYTES_MIN = 1 << 20;
 
     private final TargetMasters target;
     private final List<Pipeline> masters;
-    private final AtomicLong count;
+    private final AtomicLong sentKeyCount;
 
-    /// @param count counts the keys that were sent
+    /// @param sentKeyCount counts the keys that were sent
     /// @param masters connections to the target's masters, in the order of [TargetMasters#nodes()]
-    public KeySender(TargetMasters target, List<Pipeline> masters, AtomicLong count) {
+    public KeySender(TargetMasters target, List<Pipeline> masters, AtomicLong sentKeyCount) {
         this.target = target;
         this.masters = masters;
-        this.count = count;
+        this.sentKeyCount = sentKeyCount;
     }
 
     /// Opens its own connections. Fails if a node refuses a key.
     ///
-    /// @param count counts the keys that were sent
-    public static KeySender to(ClusterView cluster, Credentials credentials, AtomicLong count) {
+    /// @param sentKeyCount counts the keys that were sent
+    public static KeySender connect(ClusterView cluster, Credentials credentials, AtomicLong sentKeyCount) {
         var target = TargetMasters.of(cluster);
         var masters = target.connect(credentials, (command, error) -> {
             throw new OperatorException(
                     "a node refused a " + (command.equals("FUNCTION") ? "library of functions" : "key") + ": " + error);
         });
-        return new KeySender(target, masters, count);
+        return new KeySender(target, masters, sentKeyCount);
     }
 
     /// Every master gets every library, because functions must exist on all nodes of a cluster.
     @Override
-    public void library(byte[] text) {
-        masters.forEach(master -> master.send(words("FUNCTION", "LOAD", "REPLACE", text)));
+    public void onLibrary(byte[] text) {
+        masters.forEach(master -> master.send(toArguments("FUNCTION", "LOAD", "REPLACE", text)));
     }
 
     @Override
-    public void entry(RdbFile.Entry entry) {
-        var before = words("RESTORE", entry.key(), Long.toString(entry.expiresAtMs()));
-        var options = new ArrayList<>(List.of(words("REPLACE", "ABSTTL")));
+    public void onEntry(RdbFile.Entry entry) {
+        var before = toArguments("RESTORE", entry.key(), Long.toString(entry.expiresAtMs()));
+        var options = new ArrayList<>(List.of(toArguments("REPLACE", "ABSTTL")));
         if (entry.idleSeconds() >= 0) {
-            options.addAll(List.of(words("IDLETIME", entry.idleSeconds())));
+            options.addAll(List.of(toArguments("IDLETIME", entry.idleSeconds())));
         } else if (entry.frequency() >= 0) {
-            options.addAll(List.of(words("FREQ", entry.frequency())));
+            options.addAll(List.of(toArguments("FREQ", entry.frequency())));
         }
-        var master = masters.get(target.indexOf(entry.slot()));
+        var master = masters.get(target.nodeIndexOf(entry.slot()));
         master.select(entry.database());
         long bytes = entry.payloadBytes();
-        if (bytes >= LARGE_BYTES) {
+        if (bytes >= STREAMED_PAYLOAD_BYTES_MIN) {
             master.send(List.of(before), bytes, entry::writePayload, options);
         } else {
             master.send(Stream.of(Stream.of(before), Stream.of(payload(entry)), options.stream())
                     .flatMap(words -> words)
                     .toArray(byte[][]::new));
         }
-        count.incrementAndGet();
+        sentKeyCount.incrementAndGet();
     }
 
     /// Returns when the masters have processed everything.
     public void flush() {
-        masters.forEach(Pipeline::await);
+        masters.forEach(Pipeline::awaitReplies);
     }
 
     private static byte[] payload(RdbFile.Entry entry) {

@@ -37,23 +37,23 @@ import org.jspecify.annotations.Nullable;
 
 /// All sentinels of a cluster. Any of them can process a request, so the first answer is enough.
 public final class Sentinels {
-    static final String NO_CLUSTER = "there is no cluster yet: cluster-cli create makes one";
-    static final long READ_SECONDS = 10; // includes the start of this tool on a busy machine
+    static final String NO_CLUSTER_MESSAGE = "there is no cluster yet: cluster-cli create makes one";
+    static final long READ_TIMEOUT_SECONDS = 10; // includes the start of this tool on a busy machine
     /// A change waits until a majority of the sentinels has accepted it, and perhaps for the election of a leader.
-    private static final long CHANGE_SECONDS = 20;
+    private static final long CHANGE_TIMEOUT_SECONDS = 20;
 
     private final List<HostAndPort> addresses;
     private final Credentials credentials;
     private final RpcChannels channels;
-    private final long readSeconds;
+    private final long readTimeoutSeconds;
 
-    private volatile @Nullable HostAndPort lastAnswering;
+    private volatile @Nullable HostAndPort lastAnsweringSentinel;
 
     /// The last map that was read, so that its nodes can be asked if no sentinel answers; empty at first.
     private volatile ClusterMap lastMap;
 
     public Sentinels(List<HostAndPort> addresses, Credentials credentials, RpcChannels channels) {
-        this(addresses, ClusterMap.getDefaultInstance(), credentials, channels, READ_SECONDS);
+        this(addresses, ClusterMap.getDefaultInstance(), credentials, channels, READ_TIMEOUT_SECONDS);
     }
 
     private Sentinels(
@@ -61,35 +61,36 @@ public final class Sentinels {
             ClusterMap lastMap,
             Credentials credentials,
             RpcChannels channels,
-            long readSeconds) {
+            long readTimeoutSeconds) {
         this.addresses = List.copyOf(addresses);
         this.lastMap = lastMap;
         this.credentials = credentials;
         this.channels = channels;
-        this.readSeconds = readSeconds;
-        channels.remember(lastMap.getNodesList());
+        this.readTimeoutSeconds = readTimeoutSeconds;
+        channels.rememberNodes(lastMap.getNodesList());
     }
 
     /// The sentinels that a node of their cluster knows.
     ///
     /// @param map the node's cluster map; empty if the node is in no cluster
     static Sentinels of(List<HostAndPort> addresses, ClusterMap map, Credentials credentials, RpcChannels channels) {
-        return new Sentinels(addresses, map, credentials, channels, READ_SECONDS);
+        return new Sentinels(addresses, map, credentials, channels, READ_TIMEOUT_SECONDS);
     }
 
     /// The same sentinels, accessed with the credentials of another user.
     ///
-    /// @param readSeconds how long to wait for the answer of a sentinel or a node
-    public Sentinels with(Credentials others, RpcChannels othersChannels, long readSeconds) {
-        return with(others, othersChannels, readSeconds, lastMap);
+    /// @param readTimeoutSeconds how long to wait for the answer of a sentinel or a node
+    public Sentinels withCredentials(Credentials others, RpcChannels othersChannels, long readTimeoutSeconds) {
+        return withCredentials(others, othersChannels, readTimeoutSeconds, lastMap);
     }
 
-    /// Like [#with(Credentials, RpcChannels, long)].
+    /// Like [#withCredentials(Credentials, RpcChannels, long)].
     ///
     /// @param known a map of this cluster, with which the nodes are found if no sentinel answers
-    public Sentinels with(Credentials others, RpcChannels othersChannels, long readSeconds, ClusterMap known) {
+    public Sentinels withCredentials(
+            Credentials others, RpcChannels othersChannels, long readTimeoutSeconds, ClusterMap known) {
         var newest = known.getVersion() > lastMap.getVersion() ? known : lastMap;
-        return new Sentinels(addresses, newest, others, othersChannels, readSeconds);
+        return new Sentinels(addresses, newest, others, othersChannels, readTimeoutSeconds);
     }
 
     public List<HostAndPort> addresses() {
@@ -100,7 +101,7 @@ public final class Sentinels {
     ///
     /// @param onlyInNodes whether to return only sentinels that run inside nodes, because `cluster-sentinels`
     ///     already gives the addresses of the sentinel processes
-    static List<HostAndPort> inMap(ClusterMap map, boolean onlyInNodes) {
+    static List<HostAndPort> addressesInMap(ClusterMap map, boolean onlyInNodes) {
         var nodes = map.getNodesList().stream().map(NodeEntry::getId).toList();
         return map.getSentinelsList().stream()
                 .filter(sentinel -> !onlyInNodes || nodes.contains(sentinel.getId()))
@@ -109,22 +110,22 @@ public final class Sentinels {
     }
 
     /// The cluster map that a node has; empty if it does not answer, or is in no cluster.
-    static ClusterMap mapOfNode(HostAndPort address, RpcChannels channels, long seconds) {
+    static ClusterMap mapOfNode(HostAndPort address, RpcChannels channels, long timeoutSeconds) {
         try {
-            return statusWithMap(address, channels, seconds).getMap();
+            return statusWithMap(address, channels, timeoutSeconds).getMap();
         } catch (StatusRuntimeException noNode) {
             return ClusterMap.getDefaultInstance();
         }
     }
 
-    static StatusReply statusWithMap(HostAndPort node, RpcChannels channels, long seconds) {
-        return ShardGrpc.newBlockingStub(channels.to(node))
-                .withDeadlineAfter(seconds, TimeUnit.SECONDS)
+    static StatusReply statusWithMap(HostAndPort node, RpcChannels channels, long timeoutSeconds) {
+        return ShardGrpc.newBlockingStub(channels.toNode(node))
+                .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());
     }
 
     /// The sentinels in a node's configuration; none if the directive is empty.
-    public static List<HostAndPort> knownBy(ServerConnection node) {
+    public static List<HostAndPort> addressesConfiguredOn(ServerConnection node) {
         String value = node.config("cluster-sentinels");
         return value == null
                 ? List.of()
@@ -136,7 +137,7 @@ public final class Sentinels {
 
     /// The map of the first sentinel that has one. A restarted sentinel has an empty map until it has caught up, so the
     /// result is empty only if every sentinel that answers has an empty map.
-    public ClusterMap map() {
+    public ClusterMap readMap() {
         var map = ClusterMap.getDefaultInstance();
         var silent = new ArrayList<String>();
         for (var sentinel : addresses) {
@@ -162,25 +163,25 @@ public final class Sentinels {
     ///
     /// @throws OperatorException if there is no cluster, or if nobody answers
     public ClusterMap latestMap() {
-        var last = lastAnswering;
+        var last = lastAnsweringSentinel;
         if (last != null) {
-            var map = answer(last).map;
+            var map = askForMap(last).map;
             if (map.getShardsCount() > 0) {
                 lastMap = map;
                 return map;
             }
-            lastAnswering = null;
+            lastAnsweringSentinel = null;
         }
         var answers = new LinkedBlockingQueue<Answer>();
         for (var sentinel : addresses) {
-            Thread.startVirtualThread(() -> answers.add(answer(sentinel)));
+            Thread.startVirtualThread(() -> answers.add(askForMap(sentinel)));
         }
         var reasons = new ArrayList<String>();
         try {
             while (reasons.size() < addresses.size()) {
                 var answer = answers.take();
                 if (answer.map.getShardsCount() > 0) {
-                    lastAnswering = answer.sentinel;
+                    lastAnsweringSentinel = answer.sentinel;
                     lastMap = answer.map;
                     return answer.map;
                 }
@@ -190,8 +191,8 @@ public final class Sentinels {
             Thread.currentThread().interrupt();
             throw new OperatorException("interrupted");
         }
-        if (reasons.contains(NO_CLUSTER)) {
-            throw new OperatorException(NO_CLUSTER);
+        if (reasons.contains(NO_CLUSTER_MESSAGE)) {
+            throw new OperatorException(NO_CLUSTER_MESSAGE);
         }
         var map = latestMapOfNodes();
         if (map.getShardsCount() == 0) {
@@ -202,44 +203,44 @@ public final class Sentinels {
     }
 
     /// Whether the last map is from the nodes, because no sentinel answered.
-    public boolean isSilent() {
-        return lastAnswering == null;
+    public boolean isMapFromNodes() {
+        return lastAnsweringSentinel == null;
     }
 
     /// Asks the nodes that the last map lists, and returns the newest of their maps; empty if no node answers.
     private ClusterMap latestMapOfNodes() {
-        var newest =
-                Parallel.ask(lastMap.getNodesList(), node -> mapOfNode(channels.address(node), channels, readSeconds))
-                        .stream()
-                        .max(Comparator.comparingLong(ClusterMap::getVersion))
-                        .orElseGet(ClusterMap::getDefaultInstance);
-        return credentials.tls() == null ? newest : withTlsPorts(newest);
+        var newest = Parallel.askAll(
+                        lastMap.getNodesList(), node -> mapOfNode(channels.address(node), channels, readTimeoutSeconds))
+                .stream()
+                .max(Comparator.comparingLong(ClusterMap::getVersion))
+                .orElseGet(ClusterMap::getDefaultInstance);
+        return credentials.tlsContext() == null ? newest : withTlsPorts(newest);
     }
 
-    private Answer answer(HostAndPort sentinel) {
+    private Answer askForMap(HostAndPort sentinel) {
         try {
-            return new Answer(sentinel, mapOf(sentinel), NO_CLUSTER);
+            return new Answer(sentinel, mapOf(sentinel), NO_CLUSTER_MESSAGE);
         } catch (RuntimeException e) {
             return new Answer(sentinel, ClusterMap.getDefaultInstance(), String.valueOf(e.getMessage()));
         }
     }
 
     /// How long to wait for the answer of a sentinel or a node.
-    public long readSeconds() {
-        return readSeconds;
+    public long readTimeoutSeconds() {
+        return readTimeoutSeconds;
     }
 
     /// A view of the cluster that has only its map, without the status of its nodes.
     ///
     /// @throws OperatorException if the sentinels have no cluster yet
-    public ClusterView view() {
+    public ClusterView mapOnlyView() {
         return new ClusterView(requireMap(), Map.of(), Map.of());
     }
 
-    /// Like [#view()], but uses the newest map of all sentinels, because some sentinels get a change a moment later
-    /// than others.
-    public ClusterView newestView() {
-        var newest = Parallel.ask(addresses, this::answer).stream()
+    /// Like [#mapOnlyView()], but uses the newest map of all sentinels, because some sentinels get a change a
+    /// moment later than others.
+    public ClusterView newestMapOnlyView() {
+        var newest = Parallel.askAll(addresses, this::askForMap).stream()
                 .map(Answer::map)
                 .max(Comparator.comparingLong(ClusterMap::getVersion))
                 .filter(map -> map.getShardsCount() > 0)
@@ -251,16 +252,16 @@ public final class Sentinels {
     ///
     /// @throws OperatorException if the sentinels have no cluster yet
     private ClusterMap requireMap() {
-        var map = map();
+        var map = readMap();
         if (map.getShardsCount() == 0) {
-            throw new OperatorException(NO_CLUSTER);
+            throw new OperatorException(NO_CLUSTER_MESSAGE);
         }
         return map;
     }
 
     /// Whether a majority has this version of the map, and no sentinel has another one. A sentinel without data does
     /// not count.
-    public boolean agreeOn(long version) {
+    public boolean agreeOnMapVersion(long version) {
         int agreeing = 0;
         for (var sentinel : addresses) {
             try {
@@ -282,19 +283,19 @@ public final class Sentinels {
     /// @throws OperatorException if it refuses the login or the call
     public ClusterMap mapOf(HostAndPort sentinel) {
         try {
-            var map = control(sentinel, readSeconds).getMap(GetMapRequest.getDefaultInstance());
-            channels.remember(map.getNodesList());
-            return credentials.tls() == null ? map : withTlsPorts(map);
+            var map = controlStub(sentinel, readTimeoutSeconds).getMap(GetMapRequest.getDefaultInstance());
+            channels.rememberNodes(map.getNodesList());
+            return credentials.tlsContext() == null ? map : withTlsPorts(map);
         } catch (StatusRuntimeException e) {
-            var text = "sentinel " + sentinel.displayText() + " " + RpcChannels.failure(e);
+            var text = "sentinel " + sentinel.displayText() + " " + RpcChannels.describeFailure(e);
             throw PeerErrors.isDenied(e) ? new OperatorException(text) : new NoAnswerException(text);
         }
     }
 
     /// Which slots should move and what prevents a failover, according to one sentinel; empty if it does not answer.
-    public AdviceReply advice(HostAndPort sentinel) {
+    public AdviceReply askForAdvice(HostAndPort sentinel) {
         try {
-            return control(sentinel, readSeconds).advise(AdviceRequest.getDefaultInstance());
+            return controlStub(sentinel, readTimeoutSeconds).advise(AdviceRequest.getDefaultInstance());
         } catch (StatusRuntimeException silent) {
             return AdviceReply.getDefaultInstance();
         }
@@ -311,18 +312,18 @@ public final class Sentinels {
     }
 
     public ProposalReply propose(Proposal proposal) {
-        return propose(proposal, CHANGE_SECONDS);
+        return propose(proposal, CHANGE_TIMEOUT_SECONDS);
     }
 
     /// Like [#propose(Proposal)], with another timeout.
-    public ProposalReply propose(Proposal proposal, long seconds) {
-        return change(control -> control.propose(proposal), seconds);
+    public ProposalReply propose(Proposal proposal, long timeoutSeconds) {
+        return sendChange(control -> control.propose(proposal), timeoutSeconds);
     }
 
     /// Like [#propose(Proposal)].
     ///
     /// @throws OperatorException if the sentinels refuse
-    public void require(Proposal.Builder proposal) {
+    public void proposeOrThrow(Proposal.Builder proposal) {
         var reply = propose(proposal.build());
         if (!reply.getAccepted()) {
             throw new OperatorException("the sentinels refused: " + reply.getReason());
@@ -330,28 +331,28 @@ public final class Sentinels {
     }
 
     public HandOverReply handOver(HandOverRequest request) {
-        return change(control -> control.handOver(request), CHANGE_SECONDS);
+        return sendChange(control -> control.handOver(request), CHANGE_TIMEOUT_SECONDS);
     }
 
     /// Sends a change request. Tries the next sentinel only if the current one cannot be reached or refuses the user.
     /// After a timeout it is unknown whether the change was made, and asking another sentinel might make it twice.
-    private <T> T change(Function<ControlBlockingStub, T> request, long seconds) {
+    private <T> T sendChange(Function<ControlBlockingStub, T> request, long seconds) {
         var silent = new ArrayList<String>();
         for (var sentinel : addresses) {
             try {
-                return request.apply(control(sentinel, seconds));
+                return request.apply(controlStub(sentinel, seconds));
             } catch (StatusRuntimeException e) {
-                silent.add(sentinel.displayText() + ": " + RpcChannels.reason(e));
+                silent.add(sentinel.displayText() + ": " + RpcChannels.failureReason(e));
                 if (e.getStatus().getCode() != Status.Code.UNAVAILABLE && !PeerErrors.isDenied(e)) {
                     throw new OperatorException("sentinel " + sentinel.displayText() + " gave no result: "
-                            + RpcChannels.reason(e) + "; cluster-cli info shows whether anything was changed");
+                            + RpcChannels.failureReason(e) + "; cluster-cli info shows whether anything was changed");
                 }
             }
         }
         throw new OperatorException("no sentinel could be asked (" + String.join("; ", silent) + ")");
     }
 
-    private ControlBlockingStub control(HostAndPort address, long seconds) {
+    private ControlBlockingStub controlStub(HostAndPort address, long seconds) {
         return ControlGrpc.newBlockingStub(channels.toSentinel(address)).withDeadlineAfter(seconds, TimeUnit.SECONDS);
     }
 }

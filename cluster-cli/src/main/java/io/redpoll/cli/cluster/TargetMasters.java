@@ -20,12 +20,12 @@ public final class TargetMasters {
     private final boolean isCluster;
 
     /// For each slot the index of its master among the nodes.
-    private final int[] bySlot = new int[HashSlot.COUNT];
+    private final int[] nodeIndexBySlot = new int[HashSlot.COUNT];
 
     private TargetMasters(Map<HostAndPort, BitSet> masters, boolean isCluster) {
         this.nodes = List.copyOf(masters.keySet());
         this.isCluster = isCluster;
-        masters.forEach((node, slots) -> slots.stream().forEach(slot -> bySlot[slot] = nodes.indexOf(node)));
+        masters.forEach((node, slots) -> slots.stream().forEach(slot -> nodeIndexBySlot[slot] = nodes.indexOf(node)));
     }
 
     public static TargetMasters of(ClusterView cluster) {
@@ -50,8 +50,8 @@ public final class TargetMasters {
     }
 
     /// The index among [#nodes()] of the master that serves a slot.
-    public int indexOf(int slot) {
-        return bySlot[slot];
+    public int nodeIndexOf(int slot) {
+        return nodeIndexBySlot[slot];
     }
 
     /// Whether the target is a cluster, which has only database 0 and allows only one slot for each command.
@@ -61,12 +61,12 @@ public final class TargetMasters {
 
     /// Opens a connection to each node, in the order of [#nodes()].
     ///
-    /// @param refused called for each command that fails, see [Pipeline]
-    public List<Pipeline> connect(Credentials credentials, BiConsumer<String, String> refused) {
+    /// @param onError called for each command that fails, see [Pipeline]
+    public List<Pipeline> connect(Credentials credentials, BiConsumer<String, String> onError) {
         var open = new ArrayList<Pipeline>();
         try {
             for (var node : nodes) {
-                open.add(new Pipeline(new ServerConnection(node, credentials), refused));
+                open.add(new Pipeline(new ServerConnection(node, credentials), onError));
             }
             return List.copyOf(open);
         } catch (OperatorException e) {

@@ -52,7 +52,7 @@ public final class Credentials {
     @Mixin
     private TlsOptions tls = new TlsOptions();
 
-    /// The cluster secret. Set only in the credentials of [another user][#ofUser].
+    /// The cluster secret. Set only in the credentials of [another user][#forUser].
     private @Nullable String secret;
 
     /// The secret for gRPC services; empty for none.
@@ -95,7 +95,7 @@ public final class Credentials {
     /// the same, so the caller must check what this user may do.
     ///
     /// @param serverPassword the user's password; empty for none
-    public Credentials ofUser(String serverUser, String serverPassword) {
+    public Credentials forUser(String serverUser, String serverPassword) {
         var others = new Credentials();
         others.user = serverUser;
         // Without AUTH, a connection has the rights of the user default.
@@ -111,7 +111,7 @@ public final class Credentials {
     ///
     /// @throws OperatorException if the certificates cannot be used
     @Nullable
-    public JdkSslContext tls() {
+    public JdkSslContext tlsContext() {
         return tls.context();
     }
 

@@ -17,17 +17,17 @@ public final class Pipeline implements AutoCloseable {
     private static final int TIMEOUT_MS = 60_000;
 
     private final ServerConnection client;
-    private final BiConsumer<String, String> refused;
-    private final List<String> unanswered = new ArrayList<>();
-    private long bytes;
+    private final BiConsumer<String, String> onError;
+    private final List<String> unansweredCommands = new ArrayList<>();
+    private long unansweredBytes;
     private int database;
 
-    /// @param refused called with the name and the error of each failed command; it should throw if failures are not
-    ///     acceptable
-    public Pipeline(ServerConnection client, BiConsumer<String, String> refused) {
+    /// @param onError called with the name and the error of each failed command; it should throw if failures are
+    ///     not acceptable
+    public Pipeline(ServerConnection client, BiConsumer<String, String> onError) {
         this.client = client;
-        this.refused = refused;
-        client.timeoutMs(TIMEOUT_MS);
+        this.onError = onError;
+        client.setTimeoutMs(TIMEOUT_MS);
     }
 
     public HostAndPort address() {
@@ -37,7 +37,7 @@ public final class Pipeline implements AutoCloseable {
     /// Selects the database for the following commands.
     public void select(int wanted) {
         if (database != wanted) {
-            send(words("SELECT", Integer.toString(wanted)));
+            send(toArguments("SELECT", Integer.toString(wanted)));
             database = wanted;
         }
     }
@@ -49,46 +49,47 @@ public final class Pipeline implements AutoCloseable {
             length += word.length;
         }
         client.send(words);
-        sent(words[0], length);
+        recordSent(words[0], length);
     }
 
     /// Like [#send(byte[]...)], with an argument that may be large, and is never in memory as a whole.
     ///
     /// @param length size of that argument in bytes
-    public void send(List<byte[]> before, long length, ServerConnection.Word large, List<byte[]> behind) {
+    public void send(List<byte[]> before, long length, ServerConnection.Word large, List<byte[]> after) {
         if (length >= UNANSWERED_BYTES_MAX) {
-            await();
+            awaitReplies();
         }
-        client.send(before, length, large, behind);
-        sent(before.getFirst(), length);
+        client.send(before, length, large, after);
+        recordSent(before.getFirst(), length);
     }
 
-    private void sent(byte[] name, long length) {
-        unanswered.add(new String(name, US_ASCII));
-        bytes += length;
-        if (unanswered.size() >= UNANSWERED_MAX || bytes >= UNANSWERED_BYTES_MAX) {
-            await();
+    private void recordSent(byte[] name, long length) {
+        unansweredCommands.add(new String(name, US_ASCII));
+        unansweredBytes += length;
+        if (unansweredCommands.size() >= UNANSWERED_MAX || unansweredBytes >= UNANSWERED_BYTES_MAX) {
+            awaitReplies();
         }
     }
 
     /// Returns when the node has run all commands so far.
-    public void await() {
-        client.requireReplies(unanswered.size(), (error, index) -> refused.accept(unanswered.get(index), error));
-        unanswered.clear();
-        bytes = 0;
+    public void awaitReplies() {
+        client.checkReplies(
+                unansweredCommands.size(), (error, index) -> onError.accept(unansweredCommands.get(index), error));
+        unansweredCommands.clear();
+        unansweredBytes = 0;
     }
 
     /// Waits for all replies so far, then sends a command and returns its reply.
     ///
     /// @return see [ServerConnection#callBytes(int, List)]
     @Nullable
-    public Object ask(byte[]... words) {
-        await();
+    public Object call(byte[]... words) {
+        awaitReplies();
         return client.callBytes(TIMEOUT_MS, List.of(words));
     }
 
     /// Converts numbers and text to arguments of a command; byte arrays stay as they are.
-    public static byte[][] words(Object... words) {
+    public static byte[][] toArguments(Object... words) {
         var bytes = new byte[words.length][];
         for (int i = 0; i < words.length; i++) {
             bytes[i] =

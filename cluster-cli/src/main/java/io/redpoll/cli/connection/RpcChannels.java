@@ -18,32 +18,33 @@ public final class RpcChannels implements AutoCloseable {
     private final PeerChannels peers;
     private final PeerLogin sentinelLogin;
     private final boolean isEncrypted;
-    private final Map<Endpoint, ManagedChannel> open = new ConcurrentHashMap<>();
+    private final Map<Endpoint, ManagedChannel> openChannels = new ConcurrentHashMap<>();
 
     /// The address of each known node for this tool, by the address that a sentinel inside that node would have.
-    private final Map<HostAndPort, HostAndPort> nodes = new ConcurrentHashMap<>();
+    private final Map<HostAndPort, HostAndPort> nodeBySentinelAddress = new ConcurrentHashMap<>();
 
     /// @throws OperatorException if the options contradict each other, or a file cannot be read
     public RpcChannels(Credentials credentials) {
-        isEncrypted = credentials.tls() != null;
+        isEncrypted = credentials.tlsContext() != null;
         var nodeLogin = credentials.nodeLogin();
         sentinelLogin = credentials.sentinelLogin();
-        peers = new PeerChannels(() -> nodeLogin, credentials::tls).withoutMemoryLimits();
+        peers = new PeerChannels(() -> nodeLogin, credentials::tlsContext).withoutMemoryLimits();
     }
 
     /// The channel to a node.
-    public ManagedChannel to(HostAndPort node) {
-        return to(new Endpoint(node, peers.login()));
+    public ManagedChannel toNode(HostAndPort node) {
+        return toEndpoint(new Endpoint(node, peers.login()));
     }
 
-    /// The channel to a sentinel. Unless it is inside a [known node][#remember(List)], it is taken to be a process.
+    /// The channel to a sentinel. Unless it is inside a [known node][#rememberNodes(List)], it is taken to be a
+    /// process.
     public ManagedChannel toSentinel(HostAndPort sentinel) {
-        var node = nodes.get(sentinel);
-        return node == null ? to(new Endpoint(sentinel, sentinelLogin)) : to(node);
+        var node = nodeBySentinelAddress.get(sentinel);
+        return node == null ? toEndpoint(new Endpoint(sentinel, sentinelLogin)) : toNode(node);
     }
 
-    private ManagedChannel to(Endpoint endpoint) {
-        return open.computeIfAbsent(
+    private ManagedChannel toEndpoint(Endpoint endpoint) {
+        return openChannels.computeIfAbsent(
                 endpoint,
                 _ -> peers.withLogin(endpoint.login)
                         .builderFor(endpoint.address.host(), endpoint.address.port())
@@ -52,22 +53,23 @@ public final class RpcChannels implements AutoCloseable {
 
     /// Notes nodes, because a sentinel inside one has the node's users, and may announce another of its ports than the
     /// one that this tool uses.
-    public void remember(List<NodeEntry> known) {
-        known.forEach(node -> nodes.put(new HostAndPort(node.getHost(), node.getPeerPort()), address(node)));
+    public void rememberNodes(List<NodeEntry> known) {
+        known.forEach(
+                node -> nodeBySentinelAddress.put(new HostAndPort(node.getHost(), node.getPeerPort()), address(node)));
     }
 
     /// What has happened at a process, to follow its name: that it refuses or does not answer, and why.
-    public static String failure(StatusRuntimeException e) {
-        return (PeerErrors.isDenied(e) ? "refuses: " : "does not answer: ") + reason(e);
+    public static String describeFailure(StatusRuntimeException e) {
+        return (PeerErrors.isDenied(e) ? "refuses: " : "does not answer: ") + failureReason(e);
     }
 
     /// The reason of a failure, as a text for people.
-    public static String reason(StatusRuntimeException e) {
-        return withOptions(PeerErrors.describe(e));
+    public static String failureReason(StatusRuntimeException e) {
+        return withCliOptionNames(PeerErrors.describe(e));
     }
 
     /// Replaces the directives that a server would have to change with the options of this tool.
-    private static String withOptions(String reason) {
+    private static String withCliOptionNames(String reason) {
         return reason.replace("set tls-replication or tls-cluster", "use --tls")
                 .replace("Check the port, tls-replication and tls-cluster", "Check the port and --tls")
                 .replace("Check the certificates and tls-ca-cert-file", "Check --cacert, --cert and --key");
@@ -81,6 +83,6 @@ public final class RpcChannels implements AutoCloseable {
 
     @Override
     public void close() {
-        open.values().forEach(ManagedChannel::shutdownNow);
+        openChannels.values().forEach(ManagedChannel::shutdownNow);
     }
 }

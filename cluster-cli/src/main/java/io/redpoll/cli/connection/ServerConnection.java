@@ -50,11 +50,11 @@ public final class ServerConnection implements AutoCloseable {
     public ServerConnection(HostAndPort address, Credentials credentials, int timeoutMs) {
         this.address = address;
         this.timeoutMs = timeoutMs;
-        var tls = credentials.tls();
+        var tls = credentials.tlsContext();
         try {
             client = connect(address, tls, timeoutMs);
         } catch (IOException | IllegalArgumentException e) {
-            throw unreachable(e);
+            throw markBroken(e);
         }
         try {
             login(credentials.user(), credentials.password());
@@ -99,8 +99,8 @@ public final class ServerConnection implements AutoCloseable {
 
     private void login(@Nullable String user, @Nullable String password) {
         if (password != null) {
-            send(encoded(user == null ? List.of("AUTH", password) : List.of("AUTH", user, password)));
-            requireReplies(1, (error, _) -> {
+            send(encodeArguments(user == null ? List.of("AUTH", password) : List.of("AUTH", user, password)));
+            checkReplies(1, (error, _) -> {
                 throw new OperatorException(address.displayText() + ": " + error);
             });
         }
@@ -112,8 +112,8 @@ public final class ServerConnection implements AutoCloseable {
     ///     begins with `(error)`, as in redis-cli
     @Nullable
     public Object call(List<String> words) {
-        send(encoded(words));
-        return replies(1).getFirst();
+        send(encodeArguments(words));
+        return readReplies(1).getFirst();
     }
 
     /// Like [#call(List)], but arguments and replies may be binary: each string of the reply is a `byte[]`.
@@ -123,15 +123,15 @@ public final class ServerConnection implements AutoCloseable {
     public Object callBytes(int timeoutMs, List<byte[]> words) {
         applyTimeout(timeoutMs);
         send(words.toArray(byte[][]::new));
-        return converted(read(1).getFirst(), bytes -> bytes);
+        return convertReply(flushAndRead(1).getFirst(), bytes -> bytes);
     }
 
-    /// Sends a command without waiting for its reply, which [#replies(int)] returns.
+    /// Sends a command without waiting for its reply, which [#readReplies(int)] returns.
     public void send(byte[]... words) {
         try {
             CommandEncoder.write(client.out(), Arrays.asList(words));
         } catch (IOException e) {
-            throw unreachable(e);
+            throw markBroken(e);
         }
     }
 
@@ -143,43 +143,43 @@ public final class ServerConnection implements AutoCloseable {
     /// Like [#send(byte[]...)], with a large argument that is never in memory as a whole.
     ///
     /// @param bytes size of the large argument
-    public void send(List<byte[]> before, long bytes, Word large, List<byte[]> behind) {
+    public void send(List<byte[]> before, long bytes, Word large, List<byte[]> after) {
         applyTimeout(timeoutMs + (int) (bytes / (BYTES_PER_SECOND_MIN / 1000)));
         try {
             var out = new BufferedOutputStream(client.out(), 1 << 16);
-            CommandEncoder.writeLine(out, "*" + (before.size() + 1 + behind.size()));
+            CommandEncoder.writeLine(out, "*" + (before.size() + 1 + after.size()));
             CommandEncoder.writeArguments(out, before);
             CommandEncoder.writeLine(out, "$" + bytes);
             large.write(out);
             CommandEncoder.writeLine(out, "");
-            CommandEncoder.writeArguments(out, behind);
+            CommandEncoder.writeArguments(out, after);
             out.flush();
         } catch (IOException e) {
-            throw unreachable(e);
+            throw markBroken(e);
         }
     }
 
     /// Reads the next `count` replies, each in the format of [#call(List)].
-    public List<@Nullable Object> replies(int count) {
-        var replies = read(count);
-        replies.replaceAll(reply -> converted(reply, bytes -> new String(bytes, UTF_8)));
+    public List<@Nullable Object> readReplies(int count) {
+        var replies = flushAndRead(count);
+        replies.replaceAll(reply -> convertReply(reply, bytes -> new String(bytes, UTF_8)));
         return replies;
     }
 
     /// Reads the next `count` replies, and checks only whether they are errors.
     ///
-    /// @param refused called with the zero-based index and the text of each error
-    void requireReplies(int count, ObjIntConsumer<String> refused) {
-        var replies = read(count);
+    /// @param onError called with the zero-based index and the text of each error
+    void checkReplies(int count, ObjIntConsumer<String> onError) {
+        var replies = flushAndRead(count);
         for (int i = 0; i < count; i++) {
             if (replies.get(i) instanceof Status status && status.isError()) {
-                refused.accept(new String(status.bytes(), UTF_8), i);
+                onError.accept(new String(status.bytes(), UTF_8), i);
             }
         }
     }
 
     /// Sends all buffered commands, then reads replies.
-    private List<@Nullable Object> read(int count) {
+    private List<@Nullable Object> flushAndRead(int count) {
         try {
             client.out().flush();
             var replies = new ArrayList<@Nullable Object>();
@@ -191,26 +191,26 @@ public final class ServerConnection implements AutoCloseable {
             }
             return replies;
         } catch (IOException e) {
-            throw unreachable(e);
+            throw markBroken(e);
         }
     }
 
     /// Sends a command whose reply is a stream of data or may be huge, and returns the client for reading it.
     ///
     /// Closing this connection closes the client.
-    public RespClient handOver(List<String> words) {
-        return handOver(encoded(words));
+    public RespClient sendForStreaming(List<String> words) {
+        return sendForStreaming(encodeArguments(words));
     }
 
-    /// Like [#handOver(List)], but the arguments may be binary.
-    public RespClient handOver(byte[]... words) {
+    /// Like [#sendForStreaming(List)], but the arguments may be binary.
+    public RespClient sendForStreaming(byte[]... words) {
         send(words);
-        read(0);
+        flushAndRead(0);
         return client;
     }
 
     /// Sets the timeout for replies; initially 5 seconds.
-    void timeoutMs(int ms) {
+    void setTimeoutMs(int ms) {
         timeoutMs = ms;
         applyTimeout(ms);
     }
@@ -219,7 +219,7 @@ public final class ServerConnection implements AutoCloseable {
         try {
             client.setTimeoutMs(ms);
         } catch (IOException e) {
-            throw unreachable(e);
+            throw markBroken(e);
         }
     }
 
@@ -238,26 +238,26 @@ public final class ServerConnection implements AutoCloseable {
         return null;
     }
 
-    private static byte[][] encoded(List<String> words) {
+    private static byte[][] encodeArguments(List<String> words) {
         return words.stream().map(word -> word.getBytes(UTF_8)).toArray(byte[][]::new);
     }
 
     /// @param strings converts each simple string and bulk string
-    private static @Nullable Object converted(@Nullable Object reply, Function<byte[], Object> strings) {
+    private static @Nullable Object convertReply(@Nullable Object reply, Function<byte[], Object> strings) {
         return switch (reply) {
             case Status status when status.isError() -> "(error) " + new String(status.bytes(), UTF_8);
             case Status status -> strings.apply(status.bytes());
             case byte[] bytes -> strings.apply(bytes);
             case List<?> list -> {
                 var elements = new ArrayList<@Nullable Object>();
-                list.forEach(element -> elements.add(converted(element, strings)));
+                list.forEach(element -> elements.add(convertReply(element, strings)));
                 yield elements;
             }
             case null, default -> reply;
         };
     }
 
-    private NoAnswerException unreachable(Exception e) {
+    private NoAnswerException markBroken(Exception e) {
         isBroken = true;
         Throwable root = e;
         while (root.getCause() != null || root.getSuppressed().length > 0) {

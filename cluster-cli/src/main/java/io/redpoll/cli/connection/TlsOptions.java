@@ -19,7 +19,7 @@ import picocli.CommandLine.Option;
 /// Whether the tool connects with TLS, and with which certificate. The options have the same names as in redis-cli.
 final class TlsOptions {
     @Option(names = "--tls", description = "Connect with TLS. Needs --cacert.")
-    private boolean isWanted;
+    private boolean isTlsEnabled;
 
     @Option(
             names = "--cert",
@@ -34,17 +34,17 @@ final class TlsOptions {
             names = "--cacert",
             paramLabel = "FILE",
             description = "With --tls: certificates of the authorities that signed those of the servers.")
-    private @Nullable Path authority;
+    private @Nullable Path caCertificate;
 
-    private @Nullable Supplier<@Nullable JdkSslContext> contexts;
+    private @Nullable Supplier<@Nullable JdkSslContext> contextSupplier;
 
     /// The same certificates for another server, which may or may not use TLS.
     TlsOptions withEnabled(boolean isEnabled) {
         var others = new TlsOptions();
-        others.isWanted = isEnabled;
+        others.isTlsEnabled = isEnabled;
         others.certificate = certificate;
         others.key = key;
-        others.authority = authority;
+        others.caCertificate = caCertificate;
         return others;
     }
 
@@ -53,24 +53,24 @@ final class TlsOptions {
     /// @throws OperatorException if a file is missing or not valid
     @Nullable
     synchronized JdkSslContext context() {
-        if (isWanted && contexts == null) {
-            contexts = read();
+        if (isTlsEnabled && contextSupplier == null) {
+            contextSupplier = loadCertificates();
         }
-        return contexts == null ? null : contexts.get();
+        return contextSupplier == null ? null : contextSupplier.get();
     }
 
-    private Supplier<@Nullable JdkSslContext> read() {
-        if (authority == null) {
+    private Supplier<@Nullable JdkSslContext> loadCertificates() {
+        if (caCertificate == null) {
             throw new OperatorException("TLS needs --cacert");
         }
         if (certificate == null && key == null) {
-            var context = withoutCertificate(authority);
+            var context = withoutCertificate(caCertificate);
             return () -> context;
         }
         if (certificate == null || key == null) {
             throw new OperatorException("give both --cert and --key, or neither");
         }
-        return withCertificate(certificate, key, authority)::outgoingContext;
+        return withCertificate(certificate, key, caCertificate)::outgoingContext;
     }
 
     /// Like the servers and redis-cli, it does not check the host names in certificates.

@@ -19,7 +19,7 @@ import tools.jackson.databind.JsonNode;
 /// so that an application with thousands of connections is easy to see.
 final class ClientList {
     /// How many of the rows with the most connections are shown, and how many of the rows with the most commands.
-    private static final int COUNT_MAX = 50;
+    private static final int TOP_ROW_COUNT = 50;
 
     /// The time between the two readings from which the rates are computed.
     private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(1);
@@ -34,13 +34,13 @@ final class ClientList {
         static Reading of(HostAndPort node, long atNs, String reply) {
             var connections = new HashMap<String, Map<String, String>>();
             reply.lines().forEach(line -> {
-                var fields = fields(line);
+                var fields = parseFields(line);
                 connections.put(fields.getOrDefault("id", ""), fields);
             });
             return new Reading(node, atNs, connections);
         }
 
-        private static Map<String, String> fields(String line) {
+        private static Map<String, String> parseFields(String line) {
             var fields = new HashMap<String, String>();
             for (var field : line.split(" ", -1)) {
                 int equals = field.indexOf('=');
@@ -66,11 +66,11 @@ final class ClientList {
     private static final class Row {
         final HashSet<HostAndPort> nodes = new HashSet<>();
         int connections;
-        double commands;
-        double bytesIn;
-        double bytesOut;
-        long memory;
-        long channels;
+        double commandsPerSecond;
+        double bytesInPerSecond;
+        double bytesOutPerSecond;
+        long memoryBytes;
+        long subscriptions;
         long idleSeconds = Long.MAX_VALUE;
         String address = "";
         String lastCommand = "";
@@ -78,14 +78,14 @@ final class ClientList {
         void add(HostAndPort node, Map<String, String> before, Map<String, String> now, double seconds) {
             nodes.add(node);
             connections++;
-            commands += (number(now, "tot-cmds") - number(before, "tot-cmds")) / seconds;
-            bytesIn += (number(now, "tot-net-in") - number(before, "tot-net-in")) / seconds;
-            bytesOut += (number(now, "tot-net-out") - number(before, "tot-net-out")) / seconds;
-            memory += number(now, "tot-mem");
-            channels += number(now, "sub") + number(now, "psub") + number(now, "ssub");
+            commandsPerSecond += (numberField(now, "tot-cmds") - numberField(before, "tot-cmds")) / seconds;
+            bytesInPerSecond += (numberField(now, "tot-net-in") - numberField(before, "tot-net-in")) / seconds;
+            bytesOutPerSecond += (numberField(now, "tot-net-out") - numberField(before, "tot-net-out")) / seconds;
+            memoryBytes += numberField(now, "tot-mem");
+            subscriptions += numberField(now, "sub") + numberField(now, "psub") + numberField(now, "ssub");
             address = now.getOrDefault("addr", "");
-            if (number(now, "idle") < idleSeconds) {
-                idleSeconds = number(now, "idle");
+            if (numberField(now, "idle") < idleSeconds) {
+                idleSeconds = numberField(now, "idle");
                 lastCommand = now.getOrDefault("cmd", "").replace('|', ' ');
             }
         }
@@ -95,21 +95,21 @@ final class ClientList {
         this.session = session;
     }
 
-    JsonNode json() {
+    JsonNode sampleClients() {
         var view = session.monitor.view();
         var answering = view.map().getNodesList().stream()
                 .filter(node -> view.status(node.getId()) != null)
                 .map(HostAndPort::of)
                 .toList();
-        var before = Parallel.ask(answering, this::read);
+        var before = Parallel.askAll(answering, this::readConnections);
         Pause.of(SAMPLE_INTERVAL);
-        return json(before, Parallel.ask(answering, this::read));
+        return toJson(before, Parallel.askAll(answering, this::readConnections));
     }
 
     /// Reads a node's connections. The reading is empty if the node does not answer.
-    private Reading read(HostAndPort node) {
+    private Reading readConnections(HostAndPort node) {
         try (var resp = new ServerConnection(node, session.credentials)) {
-            var reply = Replies.require(resp.call(List.of("CLIENT", "LIST")));
+            var reply = Replies.requireNoError(resp.call(List.of("CLIENT", "LIST")));
             return Reading.of(node, System.nanoTime(), reply);
         } catch (NoAnswerException e) {
             return new Reading(node, System.nanoTime(), Map.of());
@@ -117,7 +117,7 @@ final class ClientList {
     }
 
     /// @param before the earlier reading of each node, in the same order as `now`
-    static JsonNode json(List<Reading> before, List<Reading> now) {
+    static JsonNode toJson(List<Reading> before, List<Reading> now) {
         var rows = new HashMap<Who, Row>();
         int total = 0;
         for (int i = 0; i < now.size(); i++) {
@@ -133,7 +133,7 @@ final class ClientList {
         }
         var root = Json.object().put("total", total);
         var list = root.putArray("clients");
-        for (var entry : largest(rows)) {
+        for (var entry : topRows(rows)) {
             var application = entry.getKey();
             var row = entry.getValue();
             list.addObject()
@@ -146,11 +146,11 @@ final class ClientList {
                                     ? row.nodes.iterator().next().displayText()
                                     : row.nodes.size() + " nodes")
                     .put("connections", row.connections)
-                    .put("commands", row.commands)
-                    .put("bytesIn", row.bytesIn)
-                    .put("bytesOut", row.bytesOut)
-                    .put("memory", row.memory)
-                    .put("channels", row.channels)
+                    .put("commands", row.commandsPerSecond)
+                    .put("bytesIn", row.bytesInPerSecond)
+                    .put("bytesOut", row.bytesOutPerSecond)
+                    .put("memory", row.memoryBytes)
+                    .put("channels", row.subscriptions)
                     .put("command", row.lastCommand)
                     .put("idleSeconds", row.idleSeconds);
         }
@@ -158,19 +158,20 @@ final class ClientList {
     }
 
     /// The rows to show, the ones with the most connections first.
-    private static List<Map.Entry<Who, Row>> largest(Map<Who, Row> rows) {
-        Comparator<Map.Entry<Who, Row>> byCommands = Comparator.comparingDouble(entry -> -entry.getValue().commands);
+    private static List<Map.Entry<Who, Row>> topRows(Map<Who, Row> rows) {
+        Comparator<Map.Entry<Who, Row>> byCommands =
+                Comparator.comparingDouble(entry -> -entry.getValue().commandsPerSecond);
         Comparator<Map.Entry<Who, Row>> byConnections = Comparator.comparingInt(entry -> -entry.getValue().connections);
         var all = new ArrayList<>(rows.entrySet());
-        var busy =
-                new HashSet<>(all.stream().sorted(byCommands).limit(COUNT_MAX).toList());
+        var busy = new HashSet<>(
+                all.stream().sorted(byCommands).limit(TOP_ROW_COUNT).toList());
         all.sort(byConnections.thenComparing(byCommands));
-        var many = all.subList(0, Math.min(COUNT_MAX, all.size()));
+        var many = all.subList(0, Math.min(TOP_ROW_COUNT, all.size()));
         busy.addAll(many);
         return all.stream().filter(busy::contains).toList();
     }
 
-    private static long number(Map<String, String> fields, String name) {
+    private static long numberField(Map<String, String> fields, String name) {
         var value = fields.getOrDefault(name, "0");
         return value.matches("[0-9]{1,18}") ? Long.parseLong(value) : 0;
     }

@@ -20,13 +20,13 @@ import org.jspecify.annotations.Nullable;
 final class ClusterAccess {
     /// The commands that a user must be allowed to run in order to use the console. The overview is the same for all
     /// users, and shows what these commands return.
-    private static final List<List<String>> NEEDED = List.of(
+    private static final List<List<String>> REQUIRED_COMMANDS = List.of(
             List.of("PING"), List.of("INFO", "server"), List.of("CLUSTER", "SLOTS"), List.of("CLUSTER", "NODES"));
 
-    private static final Pattern REFUSAL = Pattern.compile("\\b(WRONGPASS|NOAUTH|NOPERM) ");
+    private static final Pattern AUTH_ERROR = Pattern.compile("\\b(WRONGPASS|NOAUTH|NOPERM) ");
 
     private static final int TIMEOUT_MS = 2_000;
-    private static final long SILENT_SECONDS = 2;
+    private static final long READ_TIMEOUT_SECONDS = 2;
 
     private final ClusterOptions options;
     private final @Nullable HostAndPort seed;
@@ -48,14 +48,15 @@ final class ClusterAccess {
     /// which would delay the first page by a second.
     ///
     /// @throws OperatorException if the cluster does not answer, or needs a password
-    void prepare() {
+    void discoverNodes() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var map = sentinels(options.credentials(), channels, SILENT_SECONDS).latestMap();
-            observe(ClusterView.of(map, channels, SILENT_SECONDS));
+            var map = sentinels(options.credentials(), channels, READ_TIMEOUT_SECONDS)
+                    .latestMap();
+            rememberView(ClusterView.of(map, channels, READ_TIMEOUT_SECONDS));
         }
     }
 
-    void observe(ClusterView view) {
+    void rememberView(ClusterView view) {
         var ordered = new ArrayList<HostAndPort>();
         for (boolean isAnswering : new boolean[] {true, false}) {
             view.map().getNodesList().stream()
@@ -69,25 +70,25 @@ final class ClusterAccess {
 
     /// The sentinels, according to the first node that answers.
     ///
-    /// @param seconds how long to wait for the answer of a sentinel or a node
-    Sentinels sentinels(Credentials credentials, RpcChannels channels, long seconds) {
+    /// @param timeoutSeconds how long to wait for the answer of a sentinel or a node
+    Sentinels sentinels(Credentials credentials, RpcChannels channels, long timeoutSeconds) {
         var known = sentinels;
         if (known == null) {
-            known = findSentinels(options.with(credentials), channels);
+            known = findSentinels(options.withCredentials(credentials), channels);
             sentinels = known;
         }
-        return known.with(credentials, channels, seconds, map);
+        return known.withCredentials(credentials, channels, timeoutSeconds, map);
     }
 
     private Sentinels findSentinels(ClusterOptions cluster, RpcChannels channels) {
         for (var node : nodes) {
             try {
-                return cluster.sentinels(node, channels);
+                return cluster.findSentinels(node, channels);
             } catch (OperatorException silent) {
                 // another node may know them
             }
         }
-        return cluster.sentinels(seed, channels);
+        return cluster.findSentinels(seed, channels);
     }
 
     /// Forgets the sentinels, so that the nodes are asked for them again the next time.
@@ -101,12 +102,12 @@ final class ClusterAccess {
     /// @throws OperatorException if the cluster refuses, with its reason
     Credentials logIn(String user, String password) {
         try {
-            prepare();
+            discoverNodes();
         } catch (OperatorException e) {
             // This happens, for instance, if the console has no password. Try the nodes that were found at the
             // last login.
         }
-        var credentials = options.credentials().ofUser(user, password);
+        var credentials = options.credentials().forUser(user, password);
         requireAccess(credentials);
         return credentials;
     }
@@ -123,21 +124,21 @@ final class ClusterAccess {
             requireAccess(credentials);
             return false;
         } catch (OperatorException e) {
-            return isRefusal(e);
+            return isAuthError(e);
         }
     }
 
     /// Whether an error is about a password or a permission.
-    static boolean isRefusal(OperatorException e) {
-        return REFUSAL.matcher(String.valueOf(e.getMessage())).find();
+    static boolean isAuthError(OperatorException e) {
+        return AUTH_ERROR.matcher(String.valueOf(e.getMessage())).find();
     }
 
     private void requireAccess(Credentials credentials) {
         var silent = new OperatorException("no node is known");
         for (var node : nodes.isEmpty() ? List.of(ClusterOptions.nodeOrDefault(seed)) : nodes) {
             try (var resp = new ServerConnection(node, credentials, TIMEOUT_MS)) {
-                for (var command : NEEDED) {
-                    Replies.require(resp.call(command));
+                for (var command : REQUIRED_COMMANDS) {
+                    Replies.requireNoError(resp.call(command));
                 }
                 return;
             } catch (NoAnswerException e) {

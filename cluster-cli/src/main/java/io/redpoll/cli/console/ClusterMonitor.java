@@ -28,42 +28,42 @@ import tools.jackson.databind.node.ObjectNode;
 /// Polls the cluster every second, whether or not somebody is logged in, and keeps the history of the last 24 hours.
 /// All pages share this data; their threads wait for each new state.
 final class ClusterMonitor implements AutoCloseable {
-    private static final Duration INTERVAL = Duration.ofSeconds(1);
-    private static final long SILENT_SECONDS = 2;
+    private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
+    private static final long READ_TIMEOUT_SECONDS = 2;
 
     /// A full check sends several requests to every process, so it runs only at this interval and after each change.
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /// The history has one sample per second for the last 15 minutes, and one per 20 seconds for 24 hours.
-    private static final int RECENT_COUNT = 900;
+    private static final int RECENT_SAMPLE_COUNT = 900;
 
-    private static final int STEP = 20;
-    private static final int DAY_COUNT = 24 * 3600 / STEP;
+    private static final int DAY_SAMPLE_STEP_SECONDS = 20;
+    private static final int DAY_SAMPLE_COUNT = 24 * 3600 / DAY_SAMPLE_STEP_SECONDS;
 
-    private static final int COMMANDS_SECONDS = 10;
-    private static final int COMMANDS_MAX = 10;
+    private static final int COMMAND_WINDOW_SECONDS = 10;
+    private static final int SLOWEST_COMMANDS_MAX = 10;
 
     /// The cluster as a page shows it.
     ///
-    /// @param number increases with each state
-    record State(long number, ObjectNode json) {}
+    /// @param sequenceNumber increases with each state
+    record State(long sequenceNumber, ObjectNode json) {}
 
     private final ClusterAccess access;
     private final List<Thread> threads;
     private final Failovers failovers = new Failovers();
-    private final History recent = new History(RECENT_COUNT);
-    private final History day = new History(DAY_COUNT);
-    private final Deque<Map<String, ActivityStats>> latest = new ArrayDeque<>();
+    private final History recentHistory = new History(RECENT_SAMPLE_COUNT);
+    private final History dayHistory = new History(DAY_SAMPLE_COUNT);
+    private final Deque<Map<String, ActivityStats>> activityWindow = new ArrayDeque<>();
 
     private @Nullable Credentials credentials;
-    private long sinceMs;
+    private long firstPollAtMs;
     private Map<String, ActivityStats> activities = Map.of();
-    private long samples;
+    private long sampleCount;
 
     /// The findings of the last check. `checkedState` summarizes the state of the cluster before that check began.
     private @Nullable ArrayNode findings;
 
-    private String checkedState = "";
+    private String checkedSummary = "";
     private @Nullable ClusterView view;
     private State state = new State(0, Json.object());
     /// Whether the current state was read with earlier credentials, which the cluster may have refused.
@@ -74,12 +74,12 @@ final class ClusterMonitor implements AutoCloseable {
     ClusterMonitor(ClusterAccess access) {
         this.access = access;
         threads = List.of(
-                Thread.ofPlatform().daemon().name("monitor").start(() -> repeat(this::observe)),
-                Thread.ofPlatform().daemon().name("checkup").start(() -> repeat(this::check)));
+                Thread.ofPlatform().daemon().name("monitor").start(() -> repeatUntilClosed(this::pollLoop)),
+                Thread.ofPlatform().daemon().name("checkup").start(() -> repeatUntilClosed(this::checkLoop)));
     }
 
     /// Polls the cluster with these credentials from now on. Polling starts with the first call.
-    synchronized void use(Credentials login) {
+    synchronized void useCredentials(Credentials login) {
         credentials = login;
         isOutdated = true;
         notifyAll();
@@ -100,7 +100,7 @@ final class ClusterMonitor implements AutoCloseable {
         void run(Credentials login) throws InterruptedException;
     }
 
-    private void repeat(Work work) {
+    private void repeatUntilClosed(Work work) {
         try {
             while (true) {
                 work.run(awaitCredentials());
@@ -117,68 +117,68 @@ final class ClusterMonitor implements AutoCloseable {
         return credentials;
     }
 
-    private void observe(Credentials login) throws InterruptedException {
+    private void pollLoop(Credentials login) throws InterruptedException {
         try (var channels = new RpcChannels(login);
                 var reader = new ActivityReader(login)) {
             Sentinels sentinels = null;
             while (login == credentials()) {
                 long beganNs = System.nanoTime();
                 try {
-                    sentinels = sentinels == null ? access.sentinels(login, channels, SILENT_SECONDS) : sentinels;
-                    observe(sentinels, channels, reader);
-                    if (sentinels.isSilent()) {
+                    sentinels = sentinels == null ? access.sentinels(login, channels, READ_TIMEOUT_SECONDS) : sentinels;
+                    pollOnce(sentinels, channels, reader);
+                    if (sentinels.isMapFromNodes()) {
                         access.forgetSentinels(); // others may have replaced them
                         sentinels = null;
                     }
                 } catch (RuntimeException e) {
-                    publish(null, Json.object().put("error", String.valueOf(e.getMessage())));
+                    publishState(null, Json.object().put("error", String.valueOf(e.getMessage())));
                     access.forgetSentinels();
                     sentinels = null;
                 }
-                Thread.sleep(INTERVAL.minusNanos(Math.min(INTERVAL.toNanos(), System.nanoTime() - beganNs)));
+                Thread.sleep(POLL_INTERVAL.minusNanos(Math.min(POLL_INTERVAL.toNanos(), System.nanoTime() - beganNs)));
             }
         }
     }
 
     /// Publishes the state before it reads the counters, because a node may be slow to send them.
-    private void observe(Sentinels sentinels, RpcChannels channels, ActivityReader reader) {
-        var current = ClusterView.of(sentinels.latestMap(), channels, SILENT_SECONDS);
-        access.observe(current);
+    private void pollOnce(Sentinels sentinels, RpcChannels channels, ActivityReader reader) {
+        var current = ClusterView.of(sentinels.latestMap(), channels, READ_TIMEOUT_SECONDS);
+        access.rememberView(current);
         long nowMs = System.currentTimeMillis();
-        sinceMs = sinceMs == 0 ? nowMs : sinceMs;
+        firstPollAtMs = firstPollAtMs == 0 ? nowMs : firstPollAtMs;
         failovers.observe(current, nowMs, System.nanoTime());
-        publish(current, json(current, sentinels));
+        publishState(current, clusterStateJson(current, sentinels));
         activities = reader.read(current);
         if (!activities.isEmpty()) {
-            recent.add(nowMs, activities);
-            remember(activities);
-            if (samples++ % STEP == 0) {
-                day.add(nowMs, activities);
+            recentHistory.addSample(nowMs, activities);
+            addToActivityWindow(activities);
+            if (sampleCount++ % DAY_SAMPLE_STEP_SECONDS == 0) {
+                dayHistory.addSample(nowMs, activities);
                 var nodes = current.map().getNodesList().stream()
                         .map(NodeEntry::getId)
                         .toList();
-                recent.retain(nodes);
-                day.retain(nodes);
+                recentHistory.retainNodes(nodes);
+                dayHistory.retainNodes(nodes);
             }
         }
     }
 
     /// Runs a full check periodically, and immediately after each change.
-    private void check(Credentials login) throws InterruptedException {
+    private void checkLoop(Credentials login) throws InterruptedException {
         try (var channels = new RpcChannels(login)) {
             while (login == credentials()) {
                 var before = awaitChange();
                 try {
-                    var sentinels = access.sentinels(login, channels, SILENT_SECONDS);
-                    var found = Checkup.json(Checkup.of(sentinels, login, channels));
+                    var sentinels = access.sentinels(login, channels, READ_TIMEOUT_SECONDS);
+                    var found = Checkup.toJson(Checkup.of(sentinels, login, channels));
                     synchronized (this) {
                         if (login == credentials) {
                             findings = found;
-                            checkedState = before;
+                            checkedSummary = before;
                         }
                     }
                 } catch (RuntimeException e) {
-                    Thread.sleep(INTERVAL); // the other thread reports that the cluster does not answer
+                    Thread.sleep(POLL_INTERVAL); // the other thread reports that the cluster does not answer
                 }
             }
         }
@@ -188,47 +188,48 @@ final class ClusterMonitor implements AutoCloseable {
     /// checks.
     private synchronized String awaitChange() throws InterruptedException {
         long endNs = System.nanoTime() + CHECK_INTERVAL.toNanos();
-        while (view == null || (summary(view).equals(checkedState) && System.nanoTime() - endNs < 0)) {
-            wait(INTERVAL.toMillis());
+        while (view == null || (summary(view).equals(checkedSummary) && System.nanoTime() - endNs < 0)) {
+            wait(POLL_INTERVAL.toMillis());
         }
         return summary(view);
     }
 
     /// The map version and the nodes that do not answer. If this text changes, a check may have a different result.
     private static String summary(ClusterView view) {
-        return view.map().getVersion() + " " + new TreeSet<>(view.silent().keySet());
+        return view.map().getVersion() + " "
+                + new TreeSet<>(view.silentNodeErrors().keySet());
     }
 
-    private synchronized void remember(Map<String, ActivityStats> activities) {
-        latest.addLast(activities);
-        if (latest.size() > COMMANDS_SECONDS) {
-            latest.removeFirst();
+    private synchronized void addToActivityWindow(Map<String, ActivityStats> activities) {
+        activityWindow.addLast(activities);
+        if (activityWindow.size() > COMMAND_WINDOW_SECONDS) {
+            activityWindow.removeFirst();
         }
     }
 
     /// The commands that took most time in the last ten seconds.
     synchronized ArrayNode slowestCommands(Collection<String> nodes) {
         var sum = ActivityStats.NONE;
-        for (var activities : latest) {
+        for (var activities : activityWindow) {
             for (var node : nodes) {
                 sum = sum.plus(activities.getOrDefault(node, ActivityStats.NONE));
             }
         }
-        int seconds = Math.max(1, latest.size());
+        int seconds = Math.max(1, activityWindow.size());
         var list = Json.object().putArray("commands");
         sum.commands().entrySet().stream()
-                .sorted(Comparator.comparingLong(entry -> -entry.getValue().us()))
-                .limit(COMMANDS_MAX)
+                .sorted(Comparator.comparingLong(entry -> -entry.getValue().totalUs()))
+                .limit(SLOWEST_COMMANDS_MAX)
                 .forEach(entry -> list.addObject()
                         .put("command", entry.getKey().replace('|', ' '))
                         .put("calls", (double) entry.getValue().calls() / seconds)
-                        .put("microseconds", (double) entry.getValue().us() / seconds));
+                        .put("microseconds", (double) entry.getValue().totalUs() / seconds));
         return list;
     }
 
-    private synchronized ObjectNode json(ClusterView current, Sentinels sentinels) {
+    private synchronized ObjectNode clusterStateJson(ClusterView current, Sentinels sentinels) {
         var json = ClusterJson.of(current);
-        var nodes = (ArrayNode) NodesCommand.json(current).get("nodes");
+        var nodes = (ArrayNode) NodesCommand.toJson(current).get("nodes");
         for (var node : nodes) {
             var activity = activities.getOrDefault(node.get("id").asString(), ActivityStats.NONE);
             var values = ((ObjectNode) node).putObject("activity");
@@ -241,27 +242,27 @@ final class ClusterMonitor implements AutoCloseable {
         if (findings != null) {
             json.set("findings", findings);
         }
-        json.put("checking", !summary(current).equals(checkedState));
-        json.set("failovers", failovers.json());
-        json.put("since", sinceMs);
+        json.put("checking", !summary(current).equals(checkedSummary));
+        json.set("failovers", failovers.toJson());
+        json.put("since", firstPollAtMs);
         var addresses = json.putArray("sentinels");
         sentinels.addresses().forEach(sentinel -> addresses.add(sentinel.displayText()));
         return json;
     }
 
-    private synchronized void publish(@Nullable ClusterView current, ObjectNode json) {
+    private synchronized void publishState(@Nullable ClusterView current, ObjectNode json) {
         view = current == null ? view : current;
-        state = new State(state.number + 1, json);
+        state = new State(state.sequenceNumber + 1, json);
         isOutdated = false;
         notifyAll();
     }
 
-    /// Waits for the next state of the cluster, or returns the current one if it is newer than `seen`.
+    /// Waits for the next state of the cluster, or returns the current one if it is newer than `lastSeenNumber`.
     ///
-    /// @param seen the number of the last returned state; 0 for none
+    /// @param lastSeenNumber the number of the last returned state; 0 for none
     /// @throws OperatorException if the console ends
-    synchronized State next(long seen) throws InterruptedException {
-        while (!isClosed && (isOutdated || state.number <= seen)) {
+    synchronized State awaitNextState(long lastSeenNumber) throws InterruptedException {
+        while (!isClosed && (isOutdated || state.sequenceNumber <= lastSeenNumber)) {
             wait();
         }
         if (isClosed) {
@@ -280,12 +281,12 @@ final class ClusterMonitor implements AutoCloseable {
         return view;
     }
 
-    History recent() {
-        return recent;
+    History recentHistory() {
+        return recentHistory;
     }
 
-    History day() {
-        return day;
+    History dayHistory() {
+        return dayHistory;
     }
 
     @Override

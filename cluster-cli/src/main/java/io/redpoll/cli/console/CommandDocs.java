@@ -1,8 +1,8 @@
 package io.redpoll.cli.console;
 
-import static io.redpoll.cli.console.Replies.field;
-import static io.redpoll.cli.console.Replies.list;
-import static io.redpoll.cli.console.Replies.shown;
+import static io.redpoll.cli.console.Replies.asList;
+import static io.redpoll.cli.console.Replies.displayText;
+import static io.redpoll.cli.console.Replies.fieldValue;
 
 import io.redpoll.cli.connection.Credentials;
 import io.redpoll.cli.connection.ServerConnection;
@@ -28,12 +28,12 @@ final class CommandDocs {
     /// Runs a subcommand of COMMAND. Many users may not run it, but its replies are the same for everybody and contain
     /// no data. So the console tries its own credentials first.
     @Nullable
-    Object ask(Session session, Object... arguments) {
+    Object runSubcommand(Session session, Object... arguments) {
         var words = Stream.concat(Stream.of("COMMAND"), Stream.of(arguments)).toArray();
         try {
             return run(session, ownCredentials, words);
         } catch (OperatorException e) {
-            if (!ClusterAccess.isRefusal(e)) {
+            if (!ClusterAccess.isAuthError(e)) {
                 throw e;
             }
             return run(session, session.credentials, words);
@@ -47,42 +47,44 @@ final class CommandDocs {
     }
 
     /// All commands and subcommands with their summary and syntax.
-    JsonNode json(Session session) {
+    JsonNode allCommandsJson(Session session) {
         var root = Json.object();
-        add(list(ask(session, "DOCS")), root.putArray("commands"));
+        addCommands(asList(runSubcommand(session, "DOCS")), root.putArray("commands"));
         return root;
     }
 
-    private static void add(List<?> commands, ArrayNode to) {
+    private static void addCommands(List<?> commands, ArrayNode to) {
         for (int i = 0; i + 1 < commands.size(); i += 2) {
             var docs = commands.get(i + 1);
             var command = to.addObject()
-                    .put("name", shown(commands.get(i)).replace('|', ' ').toUpperCase(Locale.ROOT))
-                    .put("syntax", syntax(field(docs, "arguments"), " "));
+                    .put("name", displayText(commands.get(i)).replace('|', ' ').toUpperCase(Locale.ROOT))
+                    .put("syntax", argumentsSyntax(fieldValue(docs, "arguments"), " "));
             for (var name : List.of("summary", "complexity")) {
-                command.put(name, field(docs, name) instanceof byte[] text ? shown(text) : "");
+                command.put(name, fieldValue(docs, name) instanceof byte[] text ? displayText(text) : "");
             }
-            add(list(field(docs, "subcommands")), to);
+            addCommands(asList(fieldValue(docs, "subcommands")), to);
         }
     }
 
-    private static String syntax(@Nullable Object arguments, String separator) {
-        return list(arguments).stream().map(CommandDocs::syntax).collect(Collectors.joining(separator));
+    private static String argumentsSyntax(@Nullable Object arguments, String separator) {
+        return asList(arguments).stream().map(CommandDocs::argumentSyntax).collect(Collectors.joining(separator));
     }
 
     /// An argument as in the command reference of Redis, such as `[EX seconds | KEEPTTL]`.
-    private static String syntax(Object argument) {
-        var flags = list(field(argument, "flags")).stream().map(Replies::shown).toList();
+    private static String argumentSyntax(Object argument) {
+        var flags = asList(fieldValue(argument, "flags")).stream()
+                .map(Replies::displayText)
+                .toList();
         boolean isOptional = flags.contains("optional");
-        var token = field(argument, "token") instanceof byte[] word ? shown(word) + " " : "";
-        var value = switch (shown(field(argument, "type"))) {
+        var token = fieldValue(argument, "token") instanceof byte[] word ? displayText(word) + " " : "";
+        var value = switch (displayText(fieldValue(argument, "type"))) {
             case "pure-token" -> "";
-            case "block" -> syntax(field(argument, "arguments"), " ");
+            case "block" -> argumentsSyntax(fieldValue(argument, "arguments"), " ");
             case "oneof" -> {
-                var choices = syntax(field(argument, "arguments"), " | ");
+                var choices = argumentsSyntax(fieldValue(argument, "arguments"), " | ");
                 yield isOptional && token.isEmpty() ? choices : "<" + choices + ">";
             }
-            default -> shown(field(argument, "name"));
+            default -> displayText(fieldValue(argument, "name"));
         };
         var text = (token + value).strip();
         if (flags.contains("multiple")) {

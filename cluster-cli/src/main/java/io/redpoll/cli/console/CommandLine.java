@@ -41,7 +41,7 @@ final class CommandLine {
         if (words == null || words.isEmpty()) {
             throw new OperatorException(words == null ? "a quote is not closed" : "the command is missing");
         }
-        var rules = rules(words);
+        var rules = lookUpRules(words);
         rules.requireAllowed(isReadOnly);
         if (isReadOnly && rules.name().equals("config|get")) {
             requireNoSecret(words);
@@ -49,7 +49,7 @@ final class CommandLine {
         var chosen = body.path("node").asString("");
         var node = chosen.isEmpty()
                 ? nodeOfKey(words)
-                : HostAndPort.of(session.monitor.view().find(chosen));
+                : HostAndPort.of(session.monitor.view().findNode(chosen));
         var result = Json.object().put("node", node.displayText());
         var warning = rules.warning();
         return warning == null || body.path("confirmed").asBoolean(false)
@@ -60,34 +60,34 @@ final class CommandLine {
     /// Refuses CONFIG GET of a password, with which the user could write in another way. A pattern may match one.
     private static void requireNoSecret(List<byte[]> words) {
         if (words.stream()
-                .map(Replies::shown)
+                .map(Replies::displayText)
                 .anyMatch(name -> Config.isSecret(name) || name.equalsIgnoreCase("user") || !name.matches("[\\w-]+"))) {
             throw new OperatorException("with --read-only, CONFIG GET shows no passwords and accepts no patterns");
         }
     }
 
     /// Finds the command or its subcommand in the server's table.
-    private CommandRules rules(List<byte[]> words) {
-        var name = Replies.shown(words.getFirst());
-        var info = Replies.list(
-                Replies.list(docs.ask(session, "INFO", words.getFirst())).getFirst());
+    private CommandRules lookUpRules(List<byte[]> words) {
+        var name = Replies.displayText(words.getFirst());
+        var info = Replies.asList(Replies.asList(docs.runSubcommand(session, "INFO", words.getFirst()))
+                .getFirst());
         if (info.isEmpty() || name.contains("|")) {
             throw new OperatorException("unknown command '" + name + "'");
         }
-        var subcommands = Replies.list(info.getLast());
+        var subcommands = Replies.asList(info.getLast());
         if (words.size() > 1 && !subcommands.isEmpty()) {
-            var wanted = Replies.shown(words.get(1));
+            var wanted = Replies.displayText(words.get(1));
             info = subcommands.stream()
-                    .map(Replies::list)
-                    .filter(each -> Replies.shown(each.getFirst()).equalsIgnoreCase(name + "|" + wanted))
+                    .map(Replies::asList)
+                    .filter(each -> Replies.displayText(each.getFirst()).equalsIgnoreCase(name + "|" + wanted))
                     .findFirst()
                     .orElseThrow(() -> new OperatorException("unknown subcommand '" + wanted + "'"));
         }
         var flags = Stream.of(info.get(2), info.get(6))
-                .flatMap(each -> Replies.list(each).stream())
-                .map(Replies::shown)
+                .flatMap(each -> Replies.asList(each).stream())
+                .map(Replies::displayText)
                 .toList();
-        return new CommandRules(Replies.shown(info.getFirst()), flags);
+        return new CommandRules(Replies.displayText(info.getFirst()), flags);
     }
 
     private HostAndPort nodeOfKey(List<byte[]> words) {
@@ -95,10 +95,10 @@ final class CommandLine {
         question.addAll(words);
         List<?> keys;
         try {
-            keys = Replies.list(docs.ask(session, question.toArray()));
+            keys = Replies.asList(docs.runSubcommand(session, question.toArray()));
         } catch (OperatorException e) {
             // COMMAND GETKEYS fails for a command without keys. Other errors must not send a command to any master.
-            if (e instanceof NoAnswerException || ClusterAccess.isRefusal(e)) {
+            if (e instanceof NoAnswerException || ClusterAccess.isAuthError(e)) {
                 throw e;
             }
             keys = List.of();
@@ -110,7 +110,7 @@ final class CommandLine {
     private JsonNode send(HostAndPort node, String command, List<byte[]> words, ObjectNode result) {
         try (var resp = new ServerConnection(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
             resp.call(List.of("READONLY")); // so that a replica serves reads
-            var reader = resp.handOver(words.toArray(byte[][]::new)).replyReader();
+            var reader = resp.sendForStreaming(words.toArray(byte[][]::new)).replyReader();
             var received = reader.readAtMost(REPLY_BYTES_MAX);
             var reply = isReadOnly ? PasswordHashes.hide(command, received) : received;
             return result.put("reply", ReplyText.of(reply))

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 record CommandRules(String name, List<String> flags) {
     /// Commands that change nothing, although they lack the flag `readonly`. A command that is added to the server
     /// later counts as a change until it is listed here.
-    private static final Set<String> INSPECTING = names("""
+    private static final Set<String> INSPECTING_COMMANDS = parseNames("""
             ping echo time info role lastsave command command|count command|docs command|getkeys
             command|getkeysandflags command|info command|list config|get module|list
             acl|cat acl|dryrun acl|genpass acl|getuser acl|list acl|users acl|whoami
@@ -27,35 +27,36 @@ record CommandRules(String name, List<String> flags) {
             pubsub|channels pubsub|numpat pubsub|numsub pubsub|shardchannels pubsub|shardnumsub""");
 
     /// Commands that have an effect only on their own connection.
-    private static final Set<String> CONNECTION_STATE = names("""
+    private static final Set<String> CONNECTION_STATE_COMMANDS = parseNames("""
             auth hello reset quit select readonly readwrite asking multi exec discard watch unwatch wait waitaof
             replconf script|debug client|caching client|capa client|import-source client|no-evict client|no-touch
             client|reply client|setinfo client|setname client|strict client|tracking""");
 
     /// Commands whose replies do not end.
-    private static final Set<String> STREAMING = names("""
+    private static final Set<String> STREAMING_COMMANDS = parseNames("""
             monitor sync psync subscribe psubscribe ssubscribe unsubscribe punsubscribe sunsubscribe""");
 
     /// Even those that cannot write may call administrative commands.
-    private static final Set<String> SCRIPTS = names("eval evalsha fcall eval_ro evalsha_ro fcall_ro");
+    private static final Set<String> SCRIPT_COMMANDS = parseNames("eval evalsha fcall eval_ro evalsha_ro fcall_ro");
 
     /// Commands that delete code, although they are not in the category `@dangerous`.
-    private static final Set<String> DELETING = names("script|flush function|flush function|delete function|restore");
+    private static final Set<String> CODE_DELETING_COMMANDS =
+            parseNames("script|flush function|flush function|delete function|restore");
 
-    private static Set<String> names(String text) {
+    private static Set<String> parseNames(String text) {
         return Set.of(text.split("\\s+", -1));
     }
 
     /// @throws OperatorException if the command line does not run this command
     void requireAllowed(boolean isReadOnly) {
-        if (CONNECTION_STATE.contains(name)) {
+        if (CONNECTION_STATE_COMMANDS.contains(name)) {
             throw new OperatorException(
                     "each command has its own connection here, so this one would have no effect:" + " use redis-cli");
         }
-        if (STREAMING.contains(name)) {
+        if (STREAMING_COMMANDS.contains(name)) {
             throw new OperatorException("the command line shows only one reply: use the page Monitor or redis-cli");
         }
-        if (isReadOnly && !isInspecting() && (!flags.contains("readonly") || SCRIPTS.contains(name))) {
+        if (isReadOnly && !isInspecting() && (!flags.contains("readonly") || SCRIPT_COMMANDS.contains(name))) {
             throw new OperatorException("the console was started with --read-only");
         }
     }
@@ -66,10 +67,10 @@ record CommandRules(String name, List<String> flags) {
         if (isInspecting()) {
             return null;
         }
-        if (SCRIPTS.contains(name)) {
+        if (SCRIPT_COMMANDS.contains(name)) {
             return "A script can run any command that you may run, and can keep other clients waiting.";
         }
-        if (!flags.contains("@dangerous") && !DELETING.contains(name)) {
+        if (!flags.contains("@dangerous") && !CODE_DELETING_COMMANDS.contains(name)) {
             return null;
         }
         return flags.contains("readonly")
@@ -78,6 +79,6 @@ record CommandRules(String name, List<String> flags) {
     }
 
     private boolean isInspecting() {
-        return INSPECTING.contains(name) || name.endsWith("|help");
+        return INSPECTING_COMMANDS.contains(name) || name.endsWith("|help");
     }
 }

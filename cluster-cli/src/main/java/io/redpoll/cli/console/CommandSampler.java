@@ -25,7 +25,7 @@ import tools.jackson.databind.JsonNode;
 /// wants for this second, and connects again in the next. On a node with little traffic, it sees every command.
 final class CommandSampler {
     /// For all nodes together.
-    private static final int PER_SECOND_MAX = 200;
+    private static final int COMMANDS_PER_SECOND_MAX = 200;
 
     private static final int LINE_BYTES_MAX = 500;
     private static final Duration SECOND = Duration.ofSeconds(1);
@@ -34,12 +34,12 @@ final class CommandSampler {
     private static final int READ_TIMEOUT_MS = 250;
 
     /// The time in seconds, the database, the client and the command.
-    private static final Pattern LINE = Pattern.compile("(\\d+\\.\\d+) \\[\\d+ (\\S+)] (.*)");
+    private static final Pattern MONITOR_LINE = Pattern.compile("(\\d+\\.\\d+) \\[\\d+ (\\S+)] (.*)");
 
     private final Session session;
-    private final BlockingQueue<JsonNode> unsent = new ArrayBlockingQueue<>(2 * PER_SECOND_MAX);
-    private final Set<HostAndPort> silent = ConcurrentHashMap.newKeySet();
-    private volatile boolean isSampled;
+    private final BlockingQueue<JsonNode> unsentCommands = new ArrayBlockingQueue<>(2 * COMMANDS_PER_SECOND_MAX);
+    private final Set<HostAndPort> silentNodes = ConcurrentHashMap.newKeySet();
+    private volatile boolean hasSkippedCommands;
 
     CommandSampler(Session session) {
         this.session = session;
@@ -50,41 +50,43 @@ final class CommandSampler {
     /// @param node the address of a node; empty for all masters
     void run(String node, Duration time, ConsoleApi.Events events) throws IOException {
         var view = session.monitor.view();
-        var nodes =
-                node.isEmpty() ? Nodes.masters(view) : List.of(view.find(node).getId());
+        var nodes = node.isEmpty()
+                ? Nodes.masterIds(view)
+                : List.of(view.findNode(node).getId());
         long endNs = System.nanoTime() + time.toNanos();
         try (var tasks = new Tasks<Boolean>()) {
             for (var id : nodes) {
                 if (view.status(id) == null) {
-                    silent.add(view.address(id));
+                    silentNodes.add(view.address(id));
                 } else {
-                    tasks.begin(() -> watch(view.address(id), Math.max(1, PER_SECOND_MAX / nodes.size()), endNs));
+                    tasks.begin(() ->
+                            watchNode(view.address(id), Math.max(1, COMMANDS_PER_SECOND_MAX / nodes.size()), endNs));
                 }
             }
-            tasks.await(() -> send(events));
+            tasks.awaitAll(() -> sendQueuedCommands(events));
         }
         events.send(Json.object().put("done", true));
     }
 
-    private void send(ConsoleApi.Events events) {
-        session.use();
-        var event = Json.object().put("sampled", isSampled);
+    private void sendQueuedCommands(ConsoleApi.Events events) {
+        session.markUsed();
+        var event = Json.object().put("sampled", hasSkippedCommands);
         var commands = event.putArray("commands");
-        for (int left = unsent.size(); left > 0; left--) {
-            commands.add(unsent.remove());
+        for (int left = unsentCommands.size(); left > 0; left--) {
+            commands.add(unsentCommands.remove());
         }
-        new SilentNodes(List.copyOf(silent)).addTo(event);
+        new SilentNodes(List.copyOf(silentNodes)).addTo(event);
         events.sendOrCancel(event);
     }
 
-    private boolean watch(HostAndPort node, int perSecond, long endNs) throws InterruptedException {
+    private boolean watchNode(HostAndPort node, int perSecond, long endNs) throws InterruptedException {
         try {
             while (System.nanoTime() - endNs < 0) {
                 Thread.sleep(readSample(node, perSecond, endNs));
             }
             return true;
         } catch (IOException | NoAnswerException e) {
-            silent.add(node);
+            silentNodes.add(node);
             return false;
         }
     }
@@ -92,7 +94,7 @@ final class CommandSampler {
     /// Reads commands until there are enough for one second. Returns the rest of that second.
     private Duration readSample(HostAndPort node, int perSecond, long endNs) throws IOException {
         try (var resp = new ServerConnection(node, session.credentials)) {
-            var client = resp.handOver(List.of("MONITOR"));
+            var client = resp.sendForStreaming(List.of("MONITOR"));
             client.setTimeoutMs(READ_TIMEOUT_MS);
             var replies = client.replyReader();
             long beganNs = System.nanoTime();
@@ -103,7 +105,7 @@ final class CommandSampler {
                     count = 0;
                 }
                 if (readCommand(node, replies) && ++count == perSecond) {
-                    isSampled = true;
+                    hasSkippedCommands = true;
                     return SECOND.minusNanos(Math.min(SECOND.toNanos(), System.nanoTime() - beganNs));
                 }
             }
@@ -118,11 +120,11 @@ final class CommandSampler {
                 throw new IOException("MONITOR has sent something other than a command");
             }
             if (status.isError()) {
-                throw new OperatorException(ReplyText.shown(status));
+                throw new OperatorException(ReplyText.displayText(status));
             }
-            var line = LINE.matcher(ReplyText.shown(status));
+            var line = MONITOR_LINE.matcher(ReplyText.displayText(status));
             return line.matches()
-                    && unsent.offer(Json.object()
+                    && unsentCommands.offer(Json.object()
                             .put("time", Double.parseDouble(line.group(1)))
                             .put("node", node.displayText())
                             .put("client", line.group(2))

@@ -23,16 +23,16 @@ import tools.jackson.databind.JsonNode;
 
 /// Handles the requests of the console's web pages: reads, event streams and changes.
 final class ConsoleApi {
-    private static final Set<String> STREAMS =
+    private static final Set<String> STREAM_NAMES =
             Set.of("overview", "activity", "large-keys", "expiring-keys", "monitor", "operation");
-    private static final int KEYS_COUNT = 20;
-    private static final int COMMANDS_COUNT = 100;
+    private static final int KEYS_SHOWN_MAX = 20;
+    private static final int COMMANDS_SHOWN_MAX = 100;
     private static final int WATCH_SECONDS_MAX = 60;
 
     /// How many searches for keys and monitors may run at once, for all users, because each puts load on the nodes.
     private static final int SEARCHES_MAX = 4;
 
-    private final Semaphore searches = new Semaphore(SEARCHES_MAX);
+    private final Semaphore searchPermits = new Semaphore(SEARCHES_MAX);
     private final Sessions sessions;
     private final Operations operations;
     private final CommandDocs docs;
@@ -65,28 +65,31 @@ final class ConsoleApi {
         return sessions;
     }
 
-    JsonNode read(Session session, String name, Map<String, String> query) {
+    JsonNode handleRead(Session session, String name, Map<String, String> query) {
         return switch (name) {
             case "session" ->
-                object().put("user", session.user).put("token", session.token).put("readOnly", isReadOnly);
-            case "hot-keys" -> hotKeys(session, seconds(query));
-            case "slow-commands" -> commands(session, Reason.SLOW);
-            case "large-commands" -> commands(session, Reason.LARGE_REQUEST, Reason.LARGE_REPLY);
-            case "clients" -> new ClientList(session).json();
+                object().put("user", session.user)
+                        .put("token", session.csrfToken)
+                        .put("readOnly", isReadOnly);
+            case "hot-keys" -> hotKeys(session, watchDuration(query));
+            case "slow-commands" -> loggedCommands(session, Reason.SLOW);
+            case "large-commands" -> loggedCommands(session, Reason.LARGE_REQUEST, Reason.LARGE_REPLY);
+            case "clients" -> new ClientList(session).sampleClients();
             case "subscriptions" -> NodeReports.subscriptions(session);
             case "acl-log" -> NodeReports.aclLog(session);
-            case "slots" -> NodeReports.slots(session, query.getOrDefault("by", "key-count"));
-            case "command-docs" -> docs.json(session);
-            case "keys" -> new KeyBrowser(session).find(query.getOrDefault("pattern", ""), query.get("cursor"));
+            case "slots" -> NodeReports.topSlots(session, query.getOrDefault("by", "key-count"));
+            case "command-docs" -> docs.allCommandsJson(session);
+            case "keys" -> new KeyBrowser(session).findKeys(query.getOrDefault("pattern", ""), query.get("cursor"));
             case "element" ->
-                new KeyBrowser(session).element(query.getOrDefault("id", ""), query.getOrDefault("name", ""));
-            case "key" -> new KeyBrowser(session).show(query.getOrDefault("id", ""), query.getOrDefault("from", ""));
+                new KeyBrowser(session).readElement(query.getOrDefault("id", ""), query.getOrDefault("name", ""));
+            case "key" ->
+                new KeyBrowser(session).readValuePage(query.getOrDefault("id", ""), query.getOrDefault("from", ""));
             default -> throw new OperatorException("there is no page " + name);
         };
     }
 
     /// How long commands are to be watched.
-    private static Duration seconds(Map<String, String> query) {
+    private static Duration watchDuration(Map<String, String> query) {
         int seconds = Integer.parseInt(query.getOrDefault("seconds", "5"));
         if (seconds < 1 || seconds > WATCH_SECONDS_MAX) {
             throw new OperatorException("commands can be watched for 1 to " + WATCH_SECONDS_MAX + " seconds");
@@ -95,96 +98,98 @@ final class ConsoleApi {
     }
 
     private static JsonNode hotKeys(Session session, Duration time) {
-        return KeysCommand.json(HotKeys.search(session.monitor.view(), session.credentials, KEYS_COUNT, time));
+        return KeysCommand.toJson(HotKeys.search(session.monitor.view(), session.credentials, KEYS_SHOWN_MAX, time));
     }
 
-    private static JsonNode commands(Session session, Reason... reasons) {
-        return CommandLog.of(session.monitor.view(), session.credentials, COMMANDS_COUNT, reasons)
-                .json();
+    private static JsonNode loggedCommands(Session session, Reason... reasons) {
+        return CommandLog.of(session.monitor.view(), session.credentials, COMMANDS_SHOWN_MAX, reasons)
+                .toJson();
     }
 
     boolean isStream(String name) {
-        return STREAMS.contains(name);
+        return STREAM_NAMES.contains(name);
     }
 
-    void stream(Session session, String name, Map<String, String> query, Events events)
+    void handleStream(Session session, String name, Map<String, String> query, Events events)
             throws IOException, InterruptedException {
         switch (name) {
-            case "overview" -> overview(session, events);
+            case "overview" -> streamOverview(session, events);
             case "activity" ->
-                activity(session, query.getOrDefault("of", ""), "day".equals(query.get("range")), events);
-            case "operation" -> operations.follow(session, events);
-            default -> search(session, name, query, events);
+                streamActivity(session, query.getOrDefault("of", ""), "day".equals(query.get("range")), events);
+            case "operation" -> operations.streamProgress(session, events);
+            default -> runSearch(session, name, query, events);
         }
     }
 
-    private void search(Session session, String name, Map<String, String> query, Events events)
+    private void runSearch(Session session, String name, Map<String, String> query, Events events)
             throws IOException, InterruptedException {
-        if (!searches.tryAcquire()) {
+        if (!searchPermits.tryAcquire()) {
             throw new OperatorException(SEARCHES_MAX + " searches and monitors are running already: try again later");
         }
         try {
             switch (name) {
-                case "large-keys" -> scan(session, Order.LARGEST, events);
-                case "expiring-keys" -> scan(session, Order.FIRST_TO_EXPIRE, events);
-                default -> new CommandSampler(session).run(query.getOrDefault("node", ""), seconds(query), events);
+                case "large-keys" -> streamKeyScan(session, Order.LARGEST, events);
+                case "expiring-keys" -> streamKeyScan(session, Order.FIRST_TO_EXPIRE, events);
+                default ->
+                    new CommandSampler(session).run(query.getOrDefault("node", ""), watchDuration(query), events);
             }
         } finally {
-            searches.release();
+            searchPermits.release();
         }
     }
 
-    private static void overview(Session session, Events events) throws IOException, InterruptedException {
+    private static void streamOverview(Session session, Events events) throws IOException, InterruptedException {
         long seen = 0;
         while (true) {
-            var state = session.monitor.next(seen);
-            seen = state.number();
-            session.use();
+            var state = session.monitor.awaitNextState(seen);
+            seen = state.sequenceNumber();
+            session.markUsed();
             events.send(state.json());
         }
     }
 
     /// Sends all samples so far, then each new one, with the commands that take most time.
     ///
-    /// @param of the name of a shard or the address of a node; empty for the whole cluster
-    private static void activity(Session session, String of, boolean isDay, Events events)
+    /// @param shardOrNode the name of a shard or the address of a node; empty for the whole cluster
+    private static void streamActivity(Session session, String shardOrNode, boolean isDay, Events events)
             throws IOException, InterruptedException {
-        var history = isDay ? session.monitor.day() : session.monitor.recent();
+        var history = isDay ? session.monitor.dayHistory() : session.monitor.recentHistory();
         long seen = 0;
         long state = 0;
         while (true) {
-            state = session.monitor.next(state).number();
-            session.use();
-            var nodes = nodes(session.monitor.view(), of);
-            var event = history.since(seen, nodes);
+            state = session.monitor.awaitNextState(state).sequenceNumber();
+            session.markUsed();
+            var nodes = selectNodeIds(session.monitor.view(), shardOrNode);
+            var event = history.samplesSince(seen, nodes);
             event.set("commands", session.monitor.slowestCommands(nodes));
             seen = event.remove("count").asLong();
             events.send(event);
         }
     }
 
-    private static Collection<String> nodes(ClusterView view, String of) {
+    private static Collection<String> selectNodeIds(ClusterView view, String shardOrNode) {
         for (var shard : view.map().getShardsList()) {
-            if (shard.getName().equals(of)) {
-                return ClusterView.members(shard);
+            if (shard.getName().equals(shardOrNode)) {
+                return ClusterView.memberIds(shard);
             }
         }
-        return of.isEmpty()
+        return shardOrNode.isEmpty()
                 ? view.map().getNodesList().stream().map(node -> node.getId()).toList()
-                : List.of(view.find(of).getId());
+                : List.of(view.findNode(shardOrNode).getId());
     }
 
-    private static void scan(Session session, Order order, Events events) throws IOException {
-        var found = KeyScan.search(session.monitor.view(), session.credentials, order, KEYS_COUNT, (scanned, keys) -> {
-            session.use();
-            var event = object().put("scanned", scanned);
-            event.set("keys", KeysCommand.json(keys));
-            events.sendOrCancel(event);
-        });
-        events.send(KeysCommand.json(found).put("done", true));
+    private static void streamKeyScan(Session session, Order order, Events events) throws IOException {
+        var found =
+                KeyScan.search(session.monitor.view(), session.credentials, order, KEYS_SHOWN_MAX, (scanned, keys) -> {
+                    session.markUsed();
+                    var event = object().put("scanned", scanned);
+                    event.set("keys", KeysCommand.toJson(keys));
+                    events.sendOrCancel(event);
+                });
+        events.send(KeysCommand.toJson(found).put("done", true));
     }
 
-    JsonNode change(Session session, String name, JsonNode body) {
+    JsonNode handleChange(Session session, String name, JsonNode body) {
         if (name.equals("command")) {
             return new CommandLine(session, docs, isReadOnly).run(body); // refuses only what changes something
         }
@@ -193,7 +198,7 @@ final class ConsoleApi {
         }
         return switch (name) {
             case "failover" -> failover(session, body.path("node").asString(""));
-            case "change-key" -> new KeyEditor(session).change(body);
+            case "change-key" -> new KeyEditor(session).applyChange(body);
             case "plan" -> operations.plan(session, body);
             case "operate" -> operations.start(session, body);
             default -> throw new OperatorException("unknown change: " + name);
@@ -202,9 +207,9 @@ final class ConsoleApi {
 
     /// Makes a replica the master of its shard. The node checks whether the user may do that.
     private static JsonNode failover(Session session, String replica) {
-        var node = session.monitor.view().find(replica); // no other process receives the password
+        var node = session.monitor.view().findNode(replica); // no other process receives the password
         try (var resp = new ServerConnection(HostAndPort.of(node), session.credentials)) {
-            return object().put("reply", Replies.require(resp.call(List.of("CLUSTER", "FAILOVER"))));
+            return object().put("reply", Replies.requireNoError(resp.call(List.of("CLUSTER", "FAILOVER"))));
         }
     }
 }

@@ -38,20 +38,20 @@ public final class ConsoleCommand implements Callable<Integer> {
             names = "--bind",
             paramLabel = "HOST",
             description = "Address to listen on (default: 127.0.0.1, for browsers on this machine only).")
-    private String bind = "127.0.0.1";
+    private String bindAddress = "127.0.0.1";
 
     @Option(
             names = "--host",
             split = ",",
             paramLabel = "NAME",
             description = "Host names by which browsers may call it, besides localhost and addresses.")
-    private List<String> hosts = List.of();
+    private List<String> allowedHosts = List.of();
 
     @Option(names = "--read-only", description = "Refuse everything that changes data or the cluster.")
     private boolean isReadOnly;
 
     @Option(names = "--no-open", description = "Do not open the browser.")
-    private boolean isQuiet;
+    private boolean skipsOpeningBrowser;
 
     @Mixin
     private OperationLimits limits = new OperationLimits();
@@ -67,18 +67,19 @@ public final class ConsoleCommand implements Callable<Integer> {
     public Integer call() {
         var cluster = new ClusterAccess(options, seed.address());
         try {
-            cluster.prepare();
+            cluster.discoverNodes();
         } catch (OperatorException e) {
-            terminal.line("The cluster does not answer without a login: " + e.getMessage());
+            terminal.printLine("The cluster does not answer without a login: " + e.getMessage());
         }
-        try (var server = new ConsoleServer(bind, port, hosts, new ConsoleApi(cluster, limits, isReadOnly))) {
-            terminal.line("The console is at " + server.url() + " (Ctrl-C ends it)");
-            if (!isQuiet && terminal.isInteractive()) {
-                open(server.url());
+        try (var server =
+                new ConsoleServer(bindAddress, port, allowedHosts, new ConsoleApi(cluster, limits, isReadOnly))) {
+            terminal.printLine("The console is at " + server.url() + " (Ctrl-C ends it)");
+            if (!skipsOpeningBrowser && terminal.isInteractive()) {
+                openBrowser(server.url());
             }
             new CountDownLatch(1).await();
         } catch (IOException e) {
-            throw new OperatorException("cannot listen on %s:%d: %s".formatted(bind, port, e.getMessage()));
+            throw new OperatorException("cannot listen on %s:%d: %s".formatted(bindAddress, port, e.getMessage()));
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }
@@ -86,7 +87,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     }
 
     /// Opens the address in the browser of the desktop, if there is one.
-    private static void open(String url) {
+    private static void openBrowser(String url) {
         var program = System.getProperty("os.name", "").startsWith("Mac") ? "open" : "xdg-open";
         try {
             new ProcessBuilder(program, url)

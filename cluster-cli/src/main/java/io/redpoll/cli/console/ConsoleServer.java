@@ -31,7 +31,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
 
     /// Security headers. They forbid resources from other hosts as well as inline scripts and styles, so data from the
     /// cluster can never run as a script or style.
-    private static final Map<String, String> HEADERS = Map.of(
+    private static final Map<String, String> SECURITY_HEADERS = Map.of(
             "Content-Security-Policy",
             "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
                     + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'",
@@ -44,49 +44,49 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
             "Cross-Origin-Resource-Policy",
             "same-origin");
 
-    private final String bind;
-    private final List<String> hosts;
-    private final ConsoleApi pages;
-    private final HttpListener http;
+    private final String bindAddress;
+    private final List<String> allowedHosts;
+    private final ConsoleApi consoleApi;
+    private final HttpListener httpListener;
     private final StaticFiles files = new StaticFiles();
 
     /// Starts to listen.
     ///
-    /// @param hosts host names that are accepted in the `Host` header, besides localhost and IP addresses
-    ConsoleServer(String bind, int port, List<String> hosts, ConsoleApi pages) throws IOException {
-        if (files.compressed("/") == null) {
+    /// @param allowedHosts host names that are accepted in the `Host` header, besides localhost and IP addresses
+    ConsoleServer(String bindAddress, int port, List<String> allowedHosts, ConsoleApi consoleApi) throws IOException {
+        if (files.gzippedContent("/") == null) {
             throw new OperatorException(
                     "the console was built without its pages: install Node.js 26 or later and npm, then run"
                             + " ./mvnw -DskipTests package");
         }
-        this.bind = bind;
-        this.hosts = hosts;
-        this.pages = pages;
-        http = new HttpListener(HttpListener.bindAddress(bind, port), null, LIMITS, this);
+        this.bindAddress = bindAddress;
+        this.allowedHosts = allowedHosts;
+        this.consoleApi = consoleApi;
+        httpListener = new HttpListener(HttpListener.bindAddress(bindAddress, port), null, LIMITS, this);
     }
 
     String url() {
-        var host = http.localAddress().getAddress().isAnyLocalAddress() ? "localhost" : bind;
+        var host = httpListener.localAddress().getAddress().isAnyLocalAddress() ? "localhost" : bindAddress;
         return "http://" + (host.contains(":") ? "[" + host + "]" : host) + ":"
-                + http.localAddress().getPort() + "/";
+                + httpListener.localAddress().getPort() + "/";
     }
 
     @Override
     public int bodyBytesMax(HttpExchange exchange) {
-        return pages.sessions().find(cookie(exchange)) == null ? LOGIN_BYTES_MAX : REQUEST_BYTES_MAX;
+        return consoleApi.sessions().find(sessionIdFromCookie(exchange)) == null ? LOGIN_BYTES_MAX : REQUEST_BYTES_MAX;
     }
 
     @Override
     public void answer(HttpExchange exchange) throws IOException {
-        HEADERS.forEach(exchange::setHeader);
+        SECURITY_HEADERS.forEach(exchange::setHeader);
         var path = exchange.path();
         if (!isOwnHost(exchange)) {
-            send(exchange, 403, error("unknown host name: start the console with --host NAME to allow it"));
+            sendJson(exchange, 403, error("unknown host name: start the console with --host NAME to allow it"));
         } else if (path.startsWith("/api/")) {
             exchange.setHeader("Cache-Control", "no-store");
-            api(exchange, path.substring("/api/".length()));
+            serveApi(exchange, path.substring("/api/".length()));
         } else {
-            file(exchange, path);
+            serveFile(exchange, path);
         }
     }
 
@@ -96,16 +96,16 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         var header = exchange.header("Host");
         var host = header == null ? "" : header.replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
         return host.equals("localhost")
-                || host.equals(bind.toLowerCase(Locale.ROOT))
+                || host.equals(bindAddress.toLowerCase(Locale.ROOT))
                 || host.matches("[0-9.]+|\\[[0-9a-f:.]+]")
-                || hosts.stream().anyMatch(host::equalsIgnoreCase);
+                || allowedHosts.stream().anyMatch(host::equalsIgnoreCase);
     }
 
-    private void file(HttpExchange exchange, String path) throws IOException {
-        var type = files.type(path);
-        var content = type == null ? null : files.compressed(path);
+    private void serveFile(HttpExchange exchange, String path) throws IOException {
+        var type = files.mimeType(path);
+        var content = type == null ? null : files.gzippedContent(path);
         if (type == null || content == null) {
-            send(exchange, 404, error("not found"));
+            sendJson(exchange, 404, error("not found"));
             return;
         }
         exchange.setHeader("Content-Type", type);
@@ -114,55 +114,56 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         exchange.send(200, content);
     }
 
-    private void api(HttpExchange exchange, String name) throws IOException {
+    private void serveApi(HttpExchange exchange, String name) throws IOException {
         boolean isPost = exchange.method().equals("POST");
-        var id = cookie(exchange);
-        var session = pages.sessions().find(id);
+        var id = sessionIdFromCookie(exchange);
+        var session = consoleApi.sessions().find(id);
         try {
             if (!isSameOrigin(exchange)) {
-                send(exchange, 403, error("a page of another site sent this request"));
+                sendJson(exchange, 403, error("a page of another site sent this request"));
             } else if (name.equals("login") && isPost) {
                 logIn(exchange, id);
             } else if (session == null && name.equals("session")) {
-                send(exchange, 200, Json.object());
+                sendJson(exchange, 200, Json.object());
             } else if (session == null) {
-                send(exchange, 401, error("not logged in"));
-            } else if (isPost && !hasToken(exchange, session)) {
-                send(exchange, 403, error("the token is missing: load the page again"));
+                sendJson(exchange, 401, error("not logged in"));
+            } else if (isPost && !hasCsrfToken(exchange, session)) {
+                sendJson(exchange, 403, error("the token is missing: load the page again"));
             } else if (name.equals("logout") && isPost) {
-                pages.sessions().logOut(id);
-                send(exchange, 200, Json.object());
+                consoleApi.sessions().logOut(id);
+                sendJson(exchange, 200, Json.object());
             } else if (isPost) {
-                send(exchange, 200, pages.change(session, name, body(exchange, REQUEST_BYTES_MAX)));
-            } else if (pages.isStream(name)) {
-                stream(exchange, session, name);
+                sendJson(exchange, 200, consoleApi.handleChange(session, name, parseBody(exchange, REQUEST_BYTES_MAX)));
+            } else if (consoleApi.isStream(name)) {
+                serveEventStream(exchange, session, name);
             } else {
-                send(exchange, 200, pages.read(session, name, query(exchange)));
+                sendJson(exchange, 200, consoleApi.handleRead(session, name, parseQuery(exchange)));
             }
         } catch (OperatorException | JacksonException e) {
-            send(exchange, 422, error(String.valueOf(e.getMessage())));
+            sendJson(exchange, 422, error(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
             if (!exchange.hasResponseBegun()) {
-                send(exchange, 400, error("the request cannot be answered: " + e));
+                sendJson(exchange, 400, error("the request cannot be answered: " + e));
             }
         }
     }
 
     /// A login ends the session that the browser had before.
-    private void logIn(HttpExchange exchange, String former) throws IOException, InterruptedException {
-        var body = body(exchange, LOGIN_BYTES_MAX);
-        var id = pages.sessions()
+    private void logIn(HttpExchange exchange, String formerSessionId) throws IOException, InterruptedException {
+        var body = parseBody(exchange, LOGIN_BYTES_MAX);
+        var id = consoleApi
+                .sessions()
                 .logIn(
                         body.path("user").asString("default"),
                         body.path("password").asString(""));
-        pages.sessions().logOut(former);
+        consoleApi.sessions().logOut(formerSessionId);
         var origin = exchange.header("Origin");
         var secure = origin != null && origin.startsWith("https:") ? "; Secure" : "";
         exchange.setHeader(
                 "Set-Cookie", cookieName(exchange) + "=" + id + "; Path=/; HttpOnly; SameSite=Strict" + secure);
-        send(exchange, 200, Json.object());
+        sendJson(exchange, 200, Json.object());
     }
 
     /// Browsers send the cookies of all ports of a host, so consoles of several clusters need different names.
@@ -170,7 +171,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         return "redpoll-console-" + exchange.localPort();
     }
 
-    private static String cookie(HttpExchange exchange) {
+    private static String sessionIdFromCookie(HttpExchange exchange) {
         var cookie = cookieName(exchange);
         for (var header : exchange.headers("Cookie")) {
             for (var pair : header.split("; *", -1)) {
@@ -193,14 +194,14 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         return origin == null || origin.replaceFirst("^https?://", "").equals(exchange.header("Host"));
     }
 
-    private static boolean hasToken(HttpExchange exchange, Session session) {
+    private static boolean hasCsrfToken(HttpExchange exchange, Session session) {
         var token = exchange.header("X-Token");
         return token != null
                 && MessageDigest.isEqual(
-                        token.getBytes(StandardCharsets.UTF_8), session.token.getBytes(StandardCharsets.UTF_8));
+                        token.getBytes(StandardCharsets.UTF_8), session.csrfToken.getBytes(StandardCharsets.UTF_8));
     }
 
-    private static JsonNode body(HttpExchange exchange, int bytesMax) throws IOException {
+    private static JsonNode parseBody(HttpExchange exchange, int bytesMax) throws IOException {
         var bytes = exchange.body();
         if (bytes == null || bytes.length > bytesMax) {
             throw new OperatorException("the request is larger than " + bytesMax / 1024 + " KiB");
@@ -208,28 +209,29 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         return bytes.length == 0 ? Json.object() : MAPPER.readTree(bytes);
     }
 
-    private static Map<String, String> query(HttpExchange exchange) {
+    private static Map<String, String> parseQuery(HttpExchange exchange) {
         var query = new HashMap<String, String>();
         for (var pair : exchange.rawQuery().split("&", -1)) {
             int equals = pair.indexOf('=');
             if (equals > 0) {
-                query.put(pair.substring(0, equals), decoded(pair.substring(equals + 1)));
+                query.put(pair.substring(0, equals), urlDecode(pair.substring(equals + 1)));
             }
         }
         return query;
     }
 
-    private static String decoded(String text) {
+    private static String urlDecode(String text) {
         return URLDecoder.decode(text, StandardCharsets.UTF_8);
     }
 
     /// Sends events until the browser closes the connection (server-sent events).
-    private void stream(HttpExchange exchange, Session session, String name) throws IOException {
+    private void serveEventStream(HttpExchange exchange, Session session, String name) throws IOException {
         exchange.setHeader("Content-Type", "text/event-stream; charset=utf-8");
         exchange.setHeader("X-Accel-Buffering", "no"); // nginx would collect events
         exchange.beginStream();
         try {
-            pages.stream(session, name, query(exchange), event -> sendEvent(exchange, "message", event));
+            consoleApi.handleStream(
+                    session, name, parseQuery(exchange), event -> sendEvent(exchange, "message", event));
         } catch (OperatorException e) {
             sendEvent(exchange, "failure", error(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
@@ -241,7 +243,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         exchange.writeToStream(("event: " + event + "\ndata: " + data + "\n\n").getBytes(StandardCharsets.UTF_8));
     }
 
-    private static void send(HttpExchange exchange, int code, JsonNode json) {
+    private static void sendJson(HttpExchange exchange, int code, JsonNode json) {
         exchange.setHeader("Content-Type", "application/json; charset=utf-8");
         exchange.send(code, json.toString().getBytes(StandardCharsets.UTF_8));
     }
@@ -252,7 +254,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
 
     @Override
     public void close() {
-        http.close();
-        pages.sessions().close();
+        httpListener.close();
+        consoleApi.sessions().close();
     }
 }

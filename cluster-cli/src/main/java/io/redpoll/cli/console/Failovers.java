@@ -16,50 +16,53 @@ import tools.jackson.databind.node.ArrayNode;
 final class Failovers {
     private static final int COUNT_MAX = 20;
 
-    private record Failover(long atMs, String shard, String from, String to, long withoutMasterMs, Loss loss) {}
+    private record Failover(
+            long atMs, String shard, String oldMaster, String newMaster, long withoutMasterMs, Loss loss) {}
 
     /// The writes that a former master undoes when it follows its successor.
     private static final class Loss {
-        final String node;
+        final String formerMasterId;
         /// The bytes that the node had already undone before this failover, since its start.
-        final long before;
+        final long undoneBytesBefore;
 
         /// The bytes undone because of this failover; null until the node follows its successor.
         @Nullable
-        Long bytes;
+        Long undoneBytes;
 
         boolean isFinal;
 
-        Loss(String node, long before) {
-            this.node = node;
-            this.before = before;
+        Loss(String formerMasterId, long undoneBytesBefore) {
+            this.formerMasterId = formerMasterId;
+            this.undoneBytesBefore = undoneBytesBefore;
         }
 
         void observe(ClusterView view) {
-            var status = view.status(node);
+            var status = view.status(formerMasterId);
             isFinal |= status != null && status.getRole() == Role.MASTER;
             if (!isFinal && status != null && status.getLinkUp()) {
                 long now = status.getUndoneBytes();
-                bytes = now < before ? now : now - before; // less than before if the node was restarted
+                undoneBytes = now < undoneBytesBefore
+                        ? now
+                        : now - undoneBytesBefore; // less than before if the node was restarted
             }
         }
     }
 
-    private final Deque<Failover> latest = new ArrayDeque<>();
-    private final Map<String, String> masters = new HashMap<>();
-    private final Map<String, Long> undoneByMaster = new HashMap<>();
+    private final Deque<Failover> recentFailovers = new ArrayDeque<>();
+    private final Map<String, String> masterByShard = new HashMap<>();
+    private final Map<String, Long> undoneBytesByMaster = new HashMap<>();
     private final Map<String, Long> withoutMasterSinceNs = new HashMap<>();
 
     /// When the shards were last observed; null at first.
-    private @Nullable Long lastNs;
+    private @Nullable Long lastObservedNs;
 
     /// Compares the cluster with its last state.
     ///
     /// @param nowMs the current time in milliseconds since 1970
     /// @param nowNs the current time by the monotonic clock
     void observe(ClusterView view, long nowMs, long nowNs) {
-        long beforeNs = lastNs == null ? nowNs : lastNs;
-        lastNs = nowNs;
+        long beforeNs = lastObservedNs == null ? nowNs : lastObservedNs;
+        lastObservedNs = nowNs;
         for (var shard : view.map().getShardsList()) {
             var master = view.status(shard.getMaster());
             if (master == null || master.getRole() != Role.MASTER) {
@@ -67,35 +70,35 @@ final class Failovers {
                 continue;
             }
             var since = withoutMasterSinceNs.remove(shard.getId());
-            var former = masters.put(shard.getId(), shard.getMaster());
-            undoneByMaster.put(shard.getMaster(), master.getUndoneBytes());
+            var former = masterByShard.put(shard.getId(), shard.getMaster());
+            undoneBytesByMaster.put(shard.getMaster(), master.getUndoneBytes());
             if (former != null && !former.equals(shard.getMaster())) {
-                latest.addFirst(new Failover(
+                recentFailovers.addFirst(new Failover(
                         nowMs,
                         shard.getName(),
                         view.address(former).displayText(),
                         view.address(shard.getMaster()).displayText(),
                         TimeUnit.NANOSECONDS.toMillis(nowNs - (since == null ? beforeNs : since)),
-                        new Loss(former, undoneByMaster.getOrDefault(former, 0L))));
-                if (latest.size() > COUNT_MAX) {
-                    latest.removeLast();
+                        new Loss(former, undoneBytesByMaster.getOrDefault(former, 0L))));
+                if (recentFailovers.size() > COUNT_MAX) {
+                    recentFailovers.removeLast();
                 }
             }
         }
-        latest.forEach(failover -> failover.loss.observe(view));
+        recentFailovers.forEach(failover -> failover.loss.observe(view));
     }
 
-    ArrayNode json() {
+    ArrayNode toJson() {
         var list = Json.object().putArray("failovers");
-        for (var each : latest) {
+        for (var each : recentFailovers) {
             var entry = list.addObject()
                     .put("at", each.atMs)
                     .put("shard", each.shard)
-                    .put("from", each.from)
-                    .put("to", each.to)
+                    .put("from", each.oldMaster)
+                    .put("to", each.newMaster)
                     .put("withoutMasterMs", each.withoutMasterMs);
-            if (each.loss.bytes != null) {
-                entry.put("undoneBytes", each.loss.bytes);
+            if (each.loss.undoneBytes != null) {
+                entry.put("undoneBytes", each.loss.undoneBytes);
             }
         }
         return list;

@@ -1,6 +1,6 @@
 package io.redpoll.cli.console;
 
-import static io.redpoll.cli.console.Replies.shown;
+import static io.redpoll.cli.console.Replies.displayText;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
@@ -20,21 +20,21 @@ import tools.jackson.databind.node.ObjectNode;
 /// Finds keys, and shows their values. Each command returns a small part, so none blocks a node.
 final class KeyBrowser {
     private static final int TIMEOUT_MS = 5_000;
-    private static final int FOUND_MAX = 100;
-    private static final int SCAN_KEYS = 500;
-    private static final int PART = 100;
-    private static final long PART_BYTES = 4 << 20;
+    private static final int FOUND_KEYS_MAX = 100;
+    private static final int SCAN_COUNT = 500;
+    private static final int PAGE_ELEMENTS_MAX = 100;
+    private static final long PAGE_BYTES_MAX = 4 << 20;
     private static final String NO_ACCESS = "no access";
-    private static final int TEXT_PART = 16 << 10;
+    private static final int TEXT_BYTES_MAX = 16 << 10;
 
     /// So many pending entries are shown for a group, and for so many groups.
     private static final int PENDING_MAX = 20;
 
     /// A search returns after this time, even if it has found nothing, and continues with the next request.
-    private static final long SEARCH_NS = 500_000_000;
+    private static final long SEARCH_TIMEOUT_NS = 500_000_000;
 
     /// The cursor at the first key of the first shard.
-    private static final String START = "0-0";
+    private static final String START_CURSOR = "0-0";
 
     private final Session session;
 
@@ -47,22 +47,24 @@ final class KeyBrowser {
     ///
     /// @param wanted a key prefix or, if it contains a `*`, a pattern as in SCAN
     /// @param cursor the cursor from the previous reply; null for the first keys
-    JsonNode find(String wanted, @Nullable String cursor) {
+    JsonNode findKeys(String wanted, @Nullable String cursor) {
         long beganNs = System.nanoTime();
-        var masters = Nodes.masters(session.monitor.view());
-        var place = (cursor == null ? START : cursor).split("-", 2);
+        var masters = Nodes.masterIds(session.monitor.view());
+        var place = (cursor == null ? START_CURSOR : cursor).split("-", 2);
         int shard = Integer.parseInt(place[0]);
         var position = place[1];
-        var match = pattern(wanted);
+        var match = toScanPattern(wanted);
         var root = Json.object();
         var list = root.putArray("keys");
         var exact = cursor == null && !wanted.isEmpty() ? lookUp(wanted.getBytes(UTF_8)) : null;
         if (exact != null) {
             list.add(exact);
-            return root.put("cursor", START);
+            return root.put("cursor", START_CURSOR);
         }
         long examined = 0;
-        while (shard < masters.size() && list.size() < FOUND_MAX && System.nanoTime() - beganNs < SEARCH_NS) {
+        while (shard < masters.size()
+                && list.size() < FOUND_KEYS_MAX
+                && System.nanoTime() - beganNs < SEARCH_TIMEOUT_NS) {
             var view = session.monitor.view();
             if (view.status(masters.get(shard)) == null) {
                 shard++;
@@ -73,22 +75,24 @@ final class KeyBrowser {
                 do {
                     var reply = resp.callBytes(
                             TIMEOUT_MS,
-                            List.of(Pipeline.words(
+                            List.of(Pipeline.toArguments(
                                     "SCAN",
                                     position.getBytes(UTF_8),
                                     "MATCH",
                                     match.getBytes(UTF_8),
                                     "COUNT",
-                                    SCAN_KEYS)));
+                                    SCAN_COUNT)));
                     if (!(reply instanceof List<?> parts && parts.getLast() instanceof List<?> keys)) {
-                        throw new OperatorException(Replies.require(reply));
+                        throw new OperatorException(Replies.requireNoError(reply));
                     }
                     position = new String((byte[]) parts.getFirst(), US_ASCII);
-                    examined += SCAN_KEYS;
+                    examined += SCAN_COUNT;
                     for (var key : keys) {
-                        list.add(summary(resp, (byte[]) key));
+                        list.add(readSummary(resp, (byte[]) key));
                     }
-                } while (!position.equals("0") && list.size() < FOUND_MAX && System.nanoTime() - beganNs < SEARCH_NS);
+                } while (!position.equals("0")
+                        && list.size() < FOUND_KEYS_MAX
+                        && System.nanoTime() - beganNs < SEARCH_TIMEOUT_NS);
             } catch (NoAnswerException e) {
                 position = "0";
             }
@@ -109,24 +113,24 @@ final class KeyBrowser {
                 return null;
             }
             try (var resp = new ServerConnection(view.address(master), session.credentials)) {
-                return number(resp, "EXISTS", key) > 0 ? summary(resp, key) : null;
+                return callForNumber(resp, "EXISTS", key) > 0 ? readSummary(resp, key) : null;
             }
         } catch (OperatorException unknown) {
             return null;
         }
     }
 
-    static String pattern(String wanted) {
+    static String toScanPattern(String wanted) {
         return wanted.contains("*") ? wanted : wanted.replaceAll("[\\\\\\[\\]?]", "\\\\$0") + "*";
     }
 
-    private static ObjectNode summary(ServerConnection resp, byte[] key) {
-        resp.send(Pipeline.words("TYPE", key));
-        resp.send(Pipeline.words("PTTL", key));
-        resp.send(Pipeline.words("MEMORY", "USAGE", key));
-        var replies = resp.replies(3);
+    private static ObjectNode readSummary(ServerConnection resp, byte[] key) {
+        resp.send(Pipeline.toArguments("TYPE", key));
+        resp.send(Pipeline.toArguments("PTTL", key));
+        resp.send(Pipeline.toArguments("MEMORY", "USAGE", key));
+        var replies = resp.readReplies(3);
         return Json.object()
-                .put("key", KeyName.shown(key))
+                .put("key", KeyName.displayText(key))
                 .put("id", KeyName.of(key).id())
                 .put("type", String.valueOf(replies.get(0)).replaceFirst("^\\(error\\) NOPERM.*", NO_ACCESS))
                 .put("ttlMs", replies.get(1) instanceof Long ttl ? ttl : -1)
@@ -136,20 +140,20 @@ final class KeyBrowser {
     /// A key with a part of its value.
     ///
     /// @param from the position at which the part begins, taken from the previous reply; empty for the beginning
-    JsonNode show(String id, String from) {
-        var key = KeyName.ofId(id);
+    JsonNode readValuePage(String id, String from) {
+        var key = KeyName.decodeId(id);
         try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
-            var root = summary(resp, key);
+            var root = readSummary(resp, key);
             root.put("node", resp.address().displayText());
             switch (root.get("type").asString()) {
                 case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
                 case "none" -> throw new OperatorException("the key does not exist any more");
-                case "string" -> text(resp, key, root);
-                case "list" -> byIndex(resp, key, from, root, "LLEN", "LRANGE", 1);
-                case "zset" -> byIndex(resp, key, from, root, "ZCARD", "ZRANGE", 2);
-                case "hash" -> byCursor(resp, key, from, root, "HLEN", "HSCAN", 2);
-                case "set" -> byCursor(resp, key, from, root, "SCARD", "SSCAN", 1);
-                case "stream" -> stream(resp, key, from, root);
+                case "string" -> putString(resp, key, root);
+                case "list" -> putPageByIndex(resp, key, from, root, "LLEN", "LRANGE", 1);
+                case "zset" -> putPageByIndex(resp, key, from, root, "ZCARD", "ZRANGE", 2);
+                case "hash" -> putPageByCursor(resp, key, from, root, "HLEN", "HSCAN", 2);
+                case "set" -> putPageByCursor(resp, key, from, root, "SCARD", "SSCAN", 1);
+                case "stream" -> putStreamPage(resp, key, from, root);
                 default -> root.put("text", "Values of this type are not shown.");
             }
             return root;
@@ -157,54 +161,61 @@ final class KeyBrowser {
     }
 
     /// One field of a hash, or one member of a set or sorted set, as `rows`; no rows if it does not exist.
-    JsonNode element(String id, String name) {
-        var key = KeyName.ofId(id);
+    JsonNode readElement(String id, String name) {
+        var key = KeyName.decodeId(id);
         var element = name.getBytes(UTF_8);
         try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
-            var root = summary(resp, key);
+            var root = readSummary(resp, key);
             switch (root.get("type").asString()) {
                 case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
-                case "hash" -> pair(root, element, Replies.of(resp, "HGET", key, element));
-                case "zset" -> pair(root, element, Replies.of(resp, "ZSCORE", key, element));
-                case "set" -> rows(root, number(resp, "SISMEMBER", key, element) > 0 ? List.of(element) : List.of(), 1);
+                case "hash" -> putPair(root, element, Replies.of(resp, "HGET", key, element));
+                case "zset" -> putPair(root, element, Replies.of(resp, "ZSCORE", key, element));
+                case "set" ->
+                    putRows(root, callForNumber(resp, "SISMEMBER", key, element) > 0 ? List.of(element) : List.of(), 1);
                 default -> throw new OperatorException("the key was deleted, or has another type now");
             }
             return root;
         }
     }
 
-    private static void pair(ObjectNode to, byte[] element, @Nullable Object value) {
-        rows(to, value == null ? List.of() : List.of(element, value), 2);
+    private static void putPair(ObjectNode to, byte[] element, @Nullable Object value) {
+        putRows(to, value == null ? List.of() : List.of(element, value), 2);
     }
 
-    private static void text(ServerConnection resp, byte[] key, ObjectNode to) {
-        to.put("length", number(resp, "STRLEN", key));
-        var value = (byte[]) require(resp, "GETRANGE", key, "0", Integer.toString(TEXT_PART - 1));
-        var shown = KeyName.shown(value);
-        boolean isText = shown.equals(new String(value, UTF_8)) || isLines(value);
+    private static void putString(ServerConnection resp, byte[] key, ObjectNode to) {
+        to.put("length", callForNumber(resp, "STRLEN", key));
+        var value = (byte[]) callNonNull(resp, "GETRANGE", key, "0", Integer.toString(TEXT_BYTES_MAX - 1));
+        var shown = KeyName.displayText(value);
+        boolean isText = shown.equals(new String(value, UTF_8)) || isMultilineText(value);
         to.put("text", isText ? new String(value, UTF_8) : shown);
         to.put("editable", isText && to.get("length").asLong() == value.length);
     }
 
     /// Whether a value is UTF-8 text without control characters other than tabs and newlines.
-    private static boolean isLines(byte[] value) {
+    private static boolean isMultilineText(byte[] value) {
         var text = new String(value, UTF_8);
         var line = text.replaceAll("[\\t\\n]", "");
         return Arrays.equals(text.getBytes(UTF_8), value)
-                && KeyName.shown(line.getBytes(UTF_8)).equals(line);
+                && KeyName.displayText(line.getBytes(UTF_8)).equals(line);
     }
 
-    private static void byIndex(
-            ServerConnection resp, byte[] key, String from, ObjectNode to, String length, String range, int width) {
+    private static void putPageByIndex(
+            ServerConnection resp,
+            byte[] key,
+            String from,
+            ObjectNode to,
+            String lengthCommand,
+            String rangeCommand,
+            int width) {
         long first = from.isEmpty() ? 0 : Long.parseLong(from);
-        long count = number(resp, length, key);
+        long count = callForNumber(resp, lengthCommand, key);
         to.put("length", count);
-        long next = first + partSize(to);
-        var words = new ArrayList<Object>(List.of(range, key, Long.toString(first), Long.toString(next - 1)));
+        long next = first + pageSize(to);
+        var words = new ArrayList<Object>(List.of(rangeCommand, key, Long.toString(first), Long.toString(next - 1)));
         if (width == 2) {
             words.add("WITHSCORES");
         }
-        rows(to, (List<?>) require(resp, words.toArray()), width);
+        putRows(to, (List<?>) callNonNull(resp, words.toArray()), width);
         if (next < count) {
             to.put("next", Long.toString(next));
         }
@@ -213,92 +224,98 @@ final class KeyBrowser {
     /// How many elements to read at once: fewer if they are large, because they must fit into the heap.
     ///
     /// @param key has the `bytes` and the `length` of the key
-    private static int partSize(ObjectNode key) {
+    private static int pageSize(ObjectNode key) {
         long elementBytes =
                 key.get("bytes").asLong() / Math.max(1, key.get("length").asLong());
-        return Math.clamp(PART_BYTES / Math.max(1, elementBytes), 1, PART);
+        return Math.clamp(PAGE_BYTES_MAX / Math.max(1, elementBytes), 1, PAGE_ELEMENTS_MAX);
     }
 
-    private static void byCursor(
-            ServerConnection resp, byte[] key, String from, ObjectNode to, String length, String scan, int width) {
-        to.put("length", number(resp, length, key));
-        var reply = (List<?>)
-                require(resp, scan, key, from.isEmpty() ? "0" : from, "COUNT", Integer.toString(partSize(to)));
-        rows(to, (List<?>) reply.getLast(), width);
+    private static void putPageByCursor(
+            ServerConnection resp,
+            byte[] key,
+            String from,
+            ObjectNode to,
+            String lengthCommand,
+            String scanCommand,
+            int width) {
+        to.put("length", callForNumber(resp, lengthCommand, key));
+        var reply = (List<?>) callNonNull(
+                resp, scanCommand, key, from.isEmpty() ? "0" : from, "COUNT", Integer.toString(pageSize(to)));
+        putRows(to, (List<?>) reply.getLast(), width);
         var next = new String((byte[]) reply.getFirst(), US_ASCII);
         if (!next.equals("0")) {
             to.put("next", next);
         }
     }
 
-    private static void rows(ObjectNode to, List<?> elements, int width) {
+    private static void putRows(ObjectNode to, List<?> elements, int width) {
         var rows = to.putArray("rows");
         for (int i = 0; i + width <= elements.size(); i += width) {
             var row = rows.addArray();
             for (int j = 0; j < width; j++) {
-                row.add(cell((byte[]) elements.get(i + j)));
+                row.add(cellJson((byte[]) elements.get(i + j)));
             }
         }
     }
 
     /// An element as text, or with escapes if it is binary. Only the beginning of a long one is sent; it has no `id`,
     /// so it cannot be changed.
-    private static ObjectNode cell(byte[] element) {
-        if (element.length > TEXT_PART) {
-            return Json.object().put("text", KeyName.shown(Arrays.copyOf(element, TEXT_PART)) + "…");
+    private static ObjectNode cellJson(byte[] element) {
+        if (element.length > TEXT_BYTES_MAX) {
+            return Json.object().put("text", KeyName.displayText(Arrays.copyOf(element, TEXT_BYTES_MAX)) + "…");
         }
         var name = KeyName.of(element);
         return Json.object()
-                .put("text", name.shown())
+                .put("text", name.displayText())
                 .put("id", name.id())
-                .put("quoted", !name.shown().equals(new String(element, UTF_8)));
+                .put("quoted", !name.displayText().equals(new String(element, UTF_8)));
     }
 
     /// The entries, the groups, and their oldest pending entries.
-    private static void stream(ServerConnection resp, byte[] key, String from, ObjectNode to) {
-        to.put("length", number(resp, "XLEN", key));
+    private static void putStreamPage(ServerConnection resp, byte[] key, String from, ObjectNode to) {
+        to.put("length", callForNumber(resp, "XLEN", key));
         var first = from.isEmpty() ? "-" : "(" + from;
-        var entries = (List<?>) require(resp, "XRANGE", key, first, "+", "COUNT", Integer.toString(partSize(to)));
+        var entries = (List<?>) callNonNull(resp, "XRANGE", key, first, "+", "COUNT", Integer.toString(pageSize(to)));
         var rows = to.putArray("rows");
         for (var each : entries) {
             var entry = (List<?>) each;
             rows.addArray()
-                    .add(cell((byte[]) entry.getFirst()))
-                    .add(cell(joined((List<?>) entry.getLast()).getBytes(UTF_8)));
+                    .add(cellJson((byte[]) entry.getFirst()))
+                    .add(cellJson(joinFields((List<?>) entry.getLast()).getBytes(UTF_8)));
         }
-        if (entries.size() == partSize(to)) {
-            to.put("next", shown(((List<?>) entries.getLast()).getFirst()));
+        if (entries.size() == pageSize(to)) {
+            to.put("next", displayText(((List<?>) entries.getLast()).getFirst()));
         }
         var groups = to.putArray("groups");
         var pending = to.putArray("pending");
-        for (var each : (List<?>) require(resp, "XINFO", "GROUPS", key)) {
-            groups.add(Replies.fields((List<?>) each));
+        for (var each : (List<?>) callNonNull(resp, "XINFO", "GROUPS", key)) {
+            groups.add(Replies.fieldsToJson((List<?>) each));
             if (groups.size() <= PENDING_MAX && ((List<?>) each).get(1) instanceof byte[] group) {
-                for (var entry : (List<?>) require(resp, "XPENDING", key, group, "-", "+", PENDING_MAX)) {
-                    var row = pending.addArray().add(shown(group));
-                    ((List<?>) entry).forEach(field -> row.add(shown(field)));
+                for (var entry : (List<?>) callNonNull(resp, "XPENDING", key, group, "-", "+", PENDING_MAX)) {
+                    var row = pending.addArray().add(displayText(group));
+                    ((List<?>) entry).forEach(field -> row.add(displayText(field)));
                 }
             }
         }
     }
 
-    private static String joined(List<?> fields) {
+    private static String joinFields(List<?> fields) {
         var text = new StringBuilder();
         for (int i = 0; i + 1 < fields.size(); i += 2) {
-            text.append(i == 0 ? "" : ", ").append(shown(fields.get(i))).append(": ");
-            text.append(shown(fields.get(i + 1)));
+            text.append(i == 0 ? "" : ", ").append(displayText(fields.get(i))).append(": ");
+            text.append(displayText(fields.get(i + 1)));
         }
         return text.toString();
     }
 
-    private static long number(ServerConnection resp, Object... words) {
-        return require(resp, words) instanceof Long number ? number : 0;
+    private static long callForNumber(ServerConnection resp, Object... words) {
+        return callNonNull(resp, words) instanceof Long number ? number : 0;
     }
 
     /// Runs a command. Text arguments are sent in ASCII.
     ///
     /// @throws OperatorException if the node refuses, or if the reply is nil
-    private static Object require(ServerConnection resp, Object... words) {
+    private static Object callNonNull(ServerConnection resp, Object... words) {
         var reply = Replies.of(resp, words);
         if (reply == null) {
             throw new OperatorException("the key does not exist any more");

@@ -19,11 +19,11 @@ import tools.jackson.databind.JsonNode;
 ///
 /// A request about an element has `old`, the ids of the cells of its row, and `values`, the texts that the user typed.
 final class KeyEditor {
-    private static final String CHANGED = "the value was changed meanwhile: load it again";
-    private static final String EXISTS = "this element exists already";
+    private static final String VALUE_CHANGED_ERROR = "the value was changed meanwhile: load it again";
+    private static final String ELEMENT_EXISTS_ERROR = "this element exists already";
 
     /// A transaction fails if another client changes any element of the key, so it is tried several times.
-    private static final int ATTEMPTS = 10;
+    private static final int TRANSACTION_ATTEMPTS_MAX = 10;
 
     private final Session session;
 
@@ -31,15 +31,15 @@ final class KeyEditor {
         this.session = session;
     }
 
-    JsonNode change(JsonNode body) {
-        var key = KeyName.ofId(body.path("id").asString(""));
+    JsonNode applyChange(JsonNode body) {
+        var key = KeyName.decodeId(body.path("id").asString(""));
         try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             switch (body.path("change").asString("")) {
                 case "text" -> replaceText(resp, key, body);
                 case "delete" -> Replies.of(resp, "UNLINK", key);
-                case "add-element" -> add(resp, key, body);
-                case "replace-element" -> replace(resp, key, body);
-                case "delete-element" -> delete(resp, key, body);
+                case "add-element" -> addElement(resp, key, body);
+                case "replace-element" -> replaceElement(resp, key, body);
+                case "delete-element" -> deleteElement(resp, key, body);
                 default -> throw new OperatorException("unknown change");
             }
             return Json.object();
@@ -52,76 +52,83 @@ final class KeyEditor {
         }
         var text = body.path("text").asString("").getBytes(UTF_8);
         var old = body.path("old").asString("").getBytes(UTF_8);
-        require(Replies.of(resp, "SET", key, text, "IFEQ", old, "KEEPTTL"), CHANGED);
+        requireSuccess(Replies.of(resp, "SET", key, text, "IFEQ", old, "KEEPTTL"), VALUE_CHANGED_ERROR);
     }
 
-    private static void add(ServerConnection resp, byte[] key, JsonNode body) {
-        var first = value(body, 0);
-        require(Replies.of(resp, "EXISTS", key), CHANGED); // a new key would not have the expiry of the old one
+    private static void addElement(ServerConnection resp, byte[] key, JsonNode body) {
+        var first = newValue(body, 0);
+        requireSuccess(
+                Replies.of(resp, "EXISTS", key),
+                VALUE_CHANGED_ERROR); // a new key would not have the expiry of the old one
         switch (body.path("type").asString("")) {
-            case "hash" -> require(Replies.of(resp, "HSETNX", key, first, value(body, 1)), EXISTS);
-            case "list" -> require(Replies.of(resp, "RPUSHX", key, first), CHANGED);
-            case "set" -> require(Replies.of(resp, "SADD", key, first), EXISTS);
-            case "zset" -> require(Replies.of(resp, "ZADD", key, "NX", value(body, 1), first), EXISTS);
-            case "stream" -> require(Replies.of(resp, "XADD", key, "NOMKSTREAM", "*", first, value(body, 1)), CHANGED);
+            case "hash" ->
+                requireSuccess(Replies.of(resp, "HSETNX", key, first, newValue(body, 1)), ELEMENT_EXISTS_ERROR);
+            case "list" -> requireSuccess(Replies.of(resp, "RPUSHX", key, first), VALUE_CHANGED_ERROR);
+            case "set" -> requireSuccess(Replies.of(resp, "SADD", key, first), ELEMENT_EXISTS_ERROR);
+            case "zset" ->
+                requireSuccess(Replies.of(resp, "ZADD", key, "NX", newValue(body, 1), first), ELEMENT_EXISTS_ERROR);
+            case "stream" ->
+                requireSuccess(
+                        Replies.of(resp, "XADD", key, "NOMKSTREAM", "*", first, newValue(body, 1)),
+                        VALUE_CHANGED_ERROR);
             default -> throw new OperatorException("this type has no elements");
         }
     }
 
-    private static void replace(ServerConnection resp, byte[] key, JsonNode body) {
-        var old = old(body, 0);
+    private static void replaceElement(ServerConnection resp, byte[] key, JsonNode body) {
+        var old = oldValue(body, 0);
         long index = body.path("index").asLong(0);
         switch (body.path("type").asString("")) {
             case "hash" ->
-                transaction(
+                runIfUnchanged(
                         resp,
                         key,
-                        () -> is(old(body, 1), Replies.of(resp, "HGET", key, old)),
-                        List.of(List.of("HSETEX", key, "KEEPTTL", "FIELDS", 1, old, value(body, 1))));
+                        () -> replyEquals(oldValue(body, 1), Replies.of(resp, "HGET", key, old)),
+                        List.of(List.of("HSETEX", key, "KEEPTTL", "FIELDS", 1, old, newValue(body, 1))));
             case "list" ->
-                transaction(
+                runIfUnchanged(
                         resp,
                         key,
-                        () -> is(old, Replies.of(resp, "LINDEX", key, index)),
-                        List.of(List.of("LSET", key, index, value(body, 0))));
-            case "set" -> replaceMember(resp, key, old, value(body, 0));
+                        () -> replyEquals(old, Replies.of(resp, "LINDEX", key, index)),
+                        List.of(List.of("LSET", key, index, newValue(body, 0))));
+            case "set" -> replaceMember(resp, key, old, newValue(body, 0));
             case "zset" ->
-                transaction(
+                runIfUnchanged(
                         resp,
                         key,
-                        () -> is(old(body, 1), Replies.of(resp, "ZSCORE", key, old)),
-                        List.of(List.of("ZADD", key, value(body, 1), old)));
+                        () -> replyEquals(oldValue(body, 1), Replies.of(resp, "ZSCORE", key, old)),
+                        List.of(List.of("ZADD", key, newValue(body, 1), old)));
             default -> throw new OperatorException("elements of this type cannot be changed");
         }
     }
 
     private static void replaceMember(ServerConnection resp, byte[] key, byte[] old, byte[] member) {
-        if (isDone(Replies.of(resp, "SISMEMBER", key, member))) {
-            throw new OperatorException(EXISTS);
+        if (isSuccess(Replies.of(resp, "SISMEMBER", key, member))) {
+            throw new OperatorException(ELEMENT_EXISTS_ERROR);
         }
-        transaction(
+        runIfUnchanged(
                 resp,
                 key,
-                () -> isDone(Replies.of(resp, "SISMEMBER", key, old)),
+                () -> isSuccess(Replies.of(resp, "SISMEMBER", key, old)),
                 // In this order, the set is never empty, so it keeps its expiry.
                 List.of(List.of("SADD", key, member), List.of("SREM", key, old)));
     }
 
-    private static void delete(ServerConnection resp, byte[] key, JsonNode body) {
-        var old = old(body, 0);
+    private static void deleteElement(ServerConnection resp, byte[] key, JsonNode body) {
+        var old = oldValue(body, 0);
         switch (body.path("type").asString("")) {
-            case "hash" -> require(Replies.of(resp, "HDEL", key, old), CHANGED);
-            case "set" -> require(Replies.of(resp, "SREM", key, old), CHANGED);
-            case "zset" -> require(Replies.of(resp, "ZREM", key, old), CHANGED);
-            case "stream" -> require(Replies.of(resp, "XDEL", key, old), CHANGED);
+            case "hash" -> requireSuccess(Replies.of(resp, "HDEL", key, old), VALUE_CHANGED_ERROR);
+            case "set" -> requireSuccess(Replies.of(resp, "SREM", key, old), VALUE_CHANGED_ERROR);
+            case "zset" -> requireSuccess(Replies.of(resp, "ZREM", key, old), VALUE_CHANGED_ERROR);
+            case "stream" -> requireSuccess(Replies.of(resp, "XDEL", key, old), VALUE_CHANGED_ERROR);
             case "list" -> {
                 // LREM finds an element by its value, which other elements may have too.
                 long index = body.path("index").asLong(0);
                 var unique = UUID.randomUUID().toString();
-                transaction(
+                runIfUnchanged(
                         resp,
                         key,
-                        () -> is(old, Replies.of(resp, "LINDEX", key, index)),
+                        () -> replyEquals(old, Replies.of(resp, "LINDEX", key, index)),
                         List.of(List.of("LSET", key, index, unique), List.of("LREM", key, 1, unique)));
             }
             default -> throw new OperatorException("this type has no elements");
@@ -129,35 +136,35 @@ final class KeyEditor {
     }
 
     /// Runs the commands if the element is unchanged.
-    private static void transaction(
+    private static void runIfUnchanged(
             ServerConnection resp, byte[] key, BooleanSupplier isUnchanged, List<List<Object>> commands) {
-        for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+        for (int attempt = 0; attempt < TRANSACTION_ATTEMPTS_MAX; attempt++) {
             Replies.of(resp, "WATCH", key);
             if (!isUnchanged.getAsBoolean()) {
-                throw new OperatorException(CHANGED);
+                throw new OperatorException(VALUE_CHANGED_ERROR);
             }
             Replies.of(resp, "MULTI");
             commands.forEach(command -> Replies.of(resp, command.toArray()));
             var reply = resp.call(List.of("EXEC"));
             if (reply != null) {
-                Replies.require(reply);
-                Replies.list(reply).forEach(Replies::require);
+                Replies.requireNoError(reply);
+                Replies.asList(reply).forEach(Replies::requireNoError);
                 return;
             }
         }
         throw new OperatorException("other clients change this key all the time: use the command line");
     }
 
-    private static byte[] old(JsonNode body, int column) {
+    private static byte[] oldValue(JsonNode body, int column) {
         var id = body.path("old").path(column);
         if (!id.isString()) {
             throw new OperatorException("the old element is missing");
         }
-        return KeyName.ofId(id.asString());
+        return KeyName.decodeId(id.asString());
     }
 
     /// What the user typed: UTF-8 text or, with `quoted`, one word as in redis-cli.
-    private static byte[] value(JsonNode body, int column) {
+    private static byte[] newValue(JsonNode body, int column) {
         var value = body.path("values").path(column);
         if (!value.path("text").isString()) {
             throw new OperatorException("the new element is missing");
@@ -173,17 +180,17 @@ final class KeyEditor {
         return words.getFirst();
     }
 
-    private static boolean is(byte[] expected, @Nullable Object reply) {
+    private static boolean replyEquals(byte[] expected, @Nullable Object reply) {
         return reply instanceof byte[] bytes && Arrays.equals(bytes, expected);
     }
 
-    private static boolean isDone(@Nullable Object reply) {
+    private static boolean isSuccess(@Nullable Object reply) {
         return reply != null && !reply.equals(0L);
     }
 
-    private static void require(@Nullable Object reply, String otherwise) {
-        if (!isDone(reply)) {
-            throw new OperatorException(otherwise);
+    private static void requireSuccess(@Nullable Object reply, String errorMessage) {
+        if (!isSuccess(reply)) {
+            throw new OperatorException(errorMessage);
         }
     }
 }

@@ -1,7 +1,7 @@
 package io.redpoll.cli.console;
 
-import static io.redpoll.cli.console.Replies.list;
-import static io.redpoll.cli.console.Replies.shown;
+import static io.redpoll.cli.console.Replies.asList;
+import static io.redpoll.cli.console.Replies.displayText;
 
 import io.redpoll.cli.activity.SilentNodes;
 import io.redpoll.cli.connection.ServerConnection;
@@ -37,7 +37,7 @@ final class NodeReports {
 
     /// The channels with the most subscribers. Nodes report only the number of patterns, not their names.
     static JsonNode subscriptions(Session session) {
-        return table(session, allNodes(session), "subscribers", ROWS_MAX, resp -> {
+        return collectTable(session, allNodeIds(session), "subscribers", ROWS_MAX, resp -> {
             var rows = new ArrayList<ObjectNode>();
             addChannels(session, resp, "", rows);
             addChannels(session, resp, "SHARD", rows);
@@ -50,27 +50,28 @@ final class NodeReports {
 
     private static void addChannels(Session session, ServerConnection resp, String prefix, List<ObjectNode> to) {
         var words = new ArrayList<Object>(List.of("PUBSUB", prefix + "NUMSUB"));
-        words.addAll(channels(session, resp.address(), prefix + "CHANNELS"));
-        var counts = list(Replies.of(resp, words.toArray()));
+        words.addAll(readChannelNames(session, resp.address(), prefix + "CHANNELS"));
+        var counts = asList(Replies.of(resp, words.toArray()));
         for (int i = 0; i + 1 < counts.size(); i += 2) {
             if (counts.get(i + 1) instanceof Long subscribers && subscribers > 0) {
                 to.add(Json.object()
                         .put("kind", prefix.isEmpty() ? "channel" : "shard channel")
-                        .put("channel", shown(counts.get(i)))
+                        .put("channel", displayText(counts.get(i)))
                         .put("subscribers", subscribers));
             }
         }
     }
 
     /// Uses another connection, because there may be millions of channels, and the rest of the reply is not read.
-    private static List<?> channels(Session session, HostAndPort node, String subcommand) {
+    private static List<?> readChannelNames(Session session, HostAndPort node, String subcommand) {
         try (var resp = new ServerConnection(node, session.credentials)) {
-            var reply =
-                    resp.handOver(List.of("PUBSUB", subcommand)).replyReader().readAtMost(CHANNELS_BYTES_MAX);
+            var reply = resp.sendForStreaming(List.of("PUBSUB", subcommand))
+                    .replyReader()
+                    .readAtMost(CHANNELS_BYTES_MAX);
             if (reply instanceof ReplyReader.Status refusal) {
-                throw new OperatorException(ReplyText.shown(refusal));
+                throw new OperatorException(ReplyText.displayText(refusal));
             }
-            return list(reply);
+            return asList(reply);
         } catch (IOException e) {
             throw new NoAnswerException(node.displayText() + " does not answer: " + e.getMessage());
         }
@@ -78,25 +79,30 @@ final class NodeReports {
 
     /// The latest refused logins and commands.
     static JsonNode aclLog(Session session) {
-        return table(
+        return collectTable(
                 session,
-                allNodes(session),
+                allNodeIds(session),
                 "timestamp-last-updated",
                 ROWS_MAX,
-                resp -> list(Replies.of(resp, "ACL", "LOG", ROWS_MAX)).stream()
-                        .map(entry -> Replies.fields(list(entry)))
+                resp -> asList(Replies.of(resp, "ACL", "LOG", ROWS_MAX)).stream()
+                        .map(entry -> Replies.fieldsToJson(asList(entry)))
                         .toList());
     }
 
     /// The slots with the highest value of a metric of CLUSTER SLOT-STATS.
-    static JsonNode slots(Session session, String metric) {
+    static JsonNode topSlots(Session session, String metric) {
         if (!SLOT_METRICS.contains(metric)) {
             throw new OperatorException("slots have no metric " + metric);
         }
-        return table(session, Nodes.masters(session.monitor.view()), metric, SLOTS_MAX, resp -> slots(resp, metric));
+        return collectTable(
+                session,
+                Nodes.masterIds(session.monitor.view()),
+                metric,
+                SLOTS_MAX,
+                resp -> readSlotStats(resp, metric));
     }
 
-    private static List<ObjectNode> slots(ServerConnection resp, String metric) {
+    private static List<ObjectNode> readSlotStats(ServerConnection resp, String metric) {
         var reply =
                 resp.call(List.of("CLUSTER", "SLOT-STATS", "ORDERBY", metric, "LIMIT", Integer.toString(SLOTS_MAX)));
         if (reply instanceof String refusal && refusal.contains("sort metric")) {
@@ -104,30 +110,30 @@ final class NodeReports {
                     + " counts only the keys of its slots. To measure their load, run CONFIG SET"
                     + " cluster-slot-stats-enabled yes on every node");
         }
-        Replies.require(reply);
-        return list(reply).stream()
-                .map(Replies::list)
-                .map(slot -> Replies.fields(list(slot.getLast())).put("slot", shown(slot.getFirst())))
+        Replies.requireNoError(reply);
+        return asList(reply).stream()
+                .map(Replies::asList)
+                .map(slot -> Replies.fieldsToJson(asList(slot.getLast())).put("slot", displayText(slot.getFirst())))
                 .filter(slot -> slot.path(metric).asLong(0) > 0)
                 .toList();
     }
 
-    private static List<String> allNodes(Session session) {
+    private static List<String> allNodeIds(Session session) {
         return session.monitor.view().map().getNodesList().stream()
                 .map(NodeEntry::getId)
                 .toList();
     }
 
     /// Asks the nodes in parallel. Returns the `rows` with the highest values in a column, and the `silent` nodes.
-    private static JsonNode table(
+    private static JsonNode collectTable(
             Session session,
             List<String> nodes,
-            String column,
+            String sortColumn,
             int rowsMax,
             Function<ServerConnection, List<ObjectNode>> report) {
         var view = session.monitor.view();
         var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
-        var reports = Parallel.ask(nodes, id -> {
+        var reports = Parallel.askAll(nodes, id -> {
             var node = view.address(id);
             if (view.status(id) != null) {
                 try (var resp = new ServerConnection(node, session.credentials)) {
@@ -146,7 +152,7 @@ final class NodeReports {
                 .addAll(reports.stream()
                         .flatMap(List::stream)
                         .sorted(Comparator.comparingLong(
-                                row -> -row.path(column).asLong(0)))
+                                row -> -row.path(sortColumn).asLong(0)))
                         .limit(rowsMax)
                         .toList());
         new SilentNodes(List.copyOf(silent)).addTo(root);

@@ -13,7 +13,7 @@ final class Nodes {
     private Nodes() {}
 
     /// The ids of the masters that have slots.
-    static List<String> masters(ClusterView view) {
+    static List<String> masterIds(ClusterView view) {
         return view.map().getShardsList().stream()
                 .filter(shard -> shard.getSlotsCount() > 0)
                 .map(ShardEntry::getMaster)
@@ -22,7 +22,7 @@ final class Nodes {
 
     /// The first master that answers.
     static HostAndPort anyMaster(ClusterView view) {
-        return masters(view).stream()
+        return masterIds(view).stream()
                 .filter(id -> view.status(id) != null)
                 .findFirst()
                 .map(view::address)

@@ -45,7 +45,7 @@ final class OperationLimits {
 
     /// The address of a node that a user wants to add. Its host must be trusted, because the node receives the cluster
     /// secret.
-    HostAndPort newNode(String text, ClusterView view) {
+    HostAndPort parseAllowedAddress(String text, ClusterView view) {
         if (!AddressParser.isAddress(text)) {
             throw new OperatorException("'" + text + "' is not HOST:PORT");
         }

@@ -30,22 +30,22 @@ import tools.jackson.databind.JsonNode;
 /// Only one operation runs at a time, and it continues if the browser is closed. Safe for any thread.
 final class Operations {
     private static final Duration PROGRESS_INTERVAL = Duration.ofMillis(500);
-    private static final long ANSWER_SECONDS = 10;
-    private static final String MIGRATE = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 NODE id";
+    private static final long READ_TIMEOUT_SECONDS = 10;
+    private static final String MIGRATE_COMMAND = "CLUSTER MIGRATESLOTS SLOTSRANGE 0 0 NODE id";
 
     /// The operations may use the console's cluster secret or its login for sentinels. So the console itself checks
     /// that the user may run the commands that have the same effect. SYNC returns all data, as a backup does.
-    private static final Map<String, List<String>> NEEDED = Map.of(
-            "rebalance", List.of(MIGRATE),
+    private static final Map<String, List<String>> REQUIRED_COMMANDS = Map.of(
+            "rebalance", List.of(MIGRATE_COMMAND),
             "add", List.of("CLUSTER MEET host 1", "CLUSTER REPLICATE id"),
-            "remove", List.of(MIGRATE, "CLUSTER FAILOVER", "CLUSTER FORGET id", "CLUSTER RESET"),
+            "remove", List.of(MIGRATE_COMMAND, "CLUSTER FAILOVER", "CLUSTER FORGET id", "CLUSTER RESET"),
             "backup", List.of("SYNC", "CLIENT PAUSE 1 WRITE"));
 
     private record Started(String name, String user, long atMs, OperationOutput output, Future<Integer> exitCode) {}
 
     private final ClusterAccess cluster;
     private final OperationLimits limits;
-    private volatile @Nullable Started last;
+    private volatile @Nullable Started lastOperation;
 
     Operations(ClusterAccess cluster, OperationLimits limits) {
         this.cluster = cluster;
@@ -67,8 +67,8 @@ final class Operations {
     /// Starts an operation if its plan is still the one that the user saw. A plan that depends on the keys or the load
     /// changes all the time, so it is not compared.
     JsonNode start(Session session, JsonNode request) {
-        boolean isPlanStable =
-                !request.path("operation").asString("").equals("rebalance") || measure(request) == Measure.SLOTS;
+        boolean isPlanStable = !request.path("operation").asString("").equals("rebalance")
+                || requestedMeasure(request) == Measure.SLOTS;
         if (isPlanStable
                 && !planText(session, request).equals(request.path("plan").asString(""))) {
             throw new OperatorException("the cluster has changed since the plan was made: look at the new plan");
@@ -77,11 +77,11 @@ final class Operations {
         var command = command(session, request, output.terminal(), false);
         var task = new FutureTask<>(command::getAsInt);
         synchronized (this) {
-            var before = last;
+            var before = lastOperation;
             if (before != null && !before.exitCode.isDone()) {
                 throw new OperatorException("another operation is still running");
             }
-            last = new Started(
+            lastOperation = new Started(
                     request.path("operation").asString(""), session.user, System.currentTimeMillis(), output, task);
         }
         Thread.ofPlatform().daemon().name("operation").start(task);
@@ -96,32 +96,32 @@ final class Operations {
         var node = request.path("node").asString("");
         return switch (name) {
             case "rebalance" ->
-                new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), measure(request))::call;
+                new RebalanceCommand(terminal, MoveOptions.of(options, isDryRun), requestedMeasure(request))::call;
             case "remove" ->
                 new RemoveCommand(
                         terminal,
                         MoveOptions.of(options, isDryRun),
-                        view.find(node).getId())::call;
+                        view.findNode(node).getId())::call;
             case "add" -> {
                 var master = request.path("replicaOf").asString("");
                 yield new AddCommand(
-                                terminal,
-                                options,
-                                limits.newNode(node, view),
-                                master.isEmpty() ? null : master,
-                                isDryRun)::call;
+                        terminal,
+                        options,
+                        limits.parseAllowedAddress(node, view),
+                        master.isEmpty() ? null : master,
+                        isDryRun)::call;
             }
             default ->
                 new BackupCommand(terminal, options, limits.backupDirectory(), limits.backupsKept(), isDryRun)::call;
         };
     }
 
-    private static Measure measure(JsonNode request) {
+    private static Measure requestedMeasure(JsonNode request) {
         return Measure.valueOf(request.path("by").asString("slots").toUpperCase(Locale.ROOT));
     }
 
     private static void requirePermissions(Session session, String operation) {
-        var commands = NEEDED.get(operation);
+        var commands = REQUIRED_COMMANDS.get(operation);
         if (commands == null) {
             throw new OperatorException("unknown operation: " + operation);
         }
@@ -137,7 +137,7 @@ final class Operations {
             for (var command : commands) {
                 var words = new ArrayList<>(List.of("ACL", "DRYRUN", session.user));
                 words.addAll(List.of(command.split(" ", -1)));
-                var reply = Replies.require(resp.call(words));
+                var reply = Replies.requireNoError(resp.call(words));
                 if (!reply.equals("OK")) {
                     throw new OperatorException(reply);
                 }
@@ -148,22 +148,22 @@ final class Operations {
     /// Names the sentinels, so that a node which is added cannot name those of another cluster.
     private ClusterOptions options(Session session) {
         try (var channels = new RpcChannels(session.credentials)) {
-            var sentinels = cluster.sentinels(session.credentials, channels, ANSWER_SECONDS);
+            var sentinels = cluster.sentinels(session.credentials, channels, READ_TIMEOUT_SECONDS);
             return ClusterOptions.of(session.credentials, sentinels.addresses());
         }
     }
 
     /// Sends the state of the latest operation until the browser closes the page.
-    void follow(Session session, ConsoleApi.Events events) throws IOException, InterruptedException {
+    void streamProgress(Session session, ConsoleApi.Events events) throws IOException, InterruptedException {
         while (true) {
-            session.use();
-            var started = last;
-            events.send(started == null ? Json.object() : json(started));
+            session.markUsed();
+            var started = lastOperation;
+            events.send(started == null ? Json.object() : toJson(started));
             Thread.sleep(PROGRESS_INTERVAL);
         }
     }
 
-    private static JsonNode json(Started started) {
+    private static JsonNode toJson(Started started) {
         var state = started.exitCode.state(); // first, so that the output of a finished operation is complete
         var json = Json.object()
                 .put("name", started.name)

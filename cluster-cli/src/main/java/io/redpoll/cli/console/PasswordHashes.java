@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Hides password hashes from the users of a read-only console, who could guess a password offline and then write.
 final class PasswordHashes {
     /// A hash in a line of ACL LIST, or an element of the reply to ACL GETUSER. The reply may be cut within a hash.
-    private static final Pattern HASH = Pattern.compile("(?<= #)[0-9a-f]+|^[0-9a-f]{8,}$");
+    private static final Pattern HASH_PATTERN = Pattern.compile("(?<= #)[0-9a-f]+|^[0-9a-f]{8,}$");
 
     private PasswordHashes() {}
 
@@ -22,7 +22,8 @@ final class PasswordHashes {
         return switch (reply) {
             case null -> null;
             case byte[] text ->
-                HASH.matcher(new String(text, ISO_8859_1))
+                HASH_PATTERN
+                        .matcher(new String(text, ISO_8859_1))
                         .replaceAll("(hidden)")
                         .getBytes(ISO_8859_1);
             case List<?> elements ->

@@ -13,8 +13,8 @@ final class ReplyText {
     private ReplyText() {}
 
     /// A simple string or an error, with escapes for bytes that are not printable.
-    static String shown(Status status) {
-        return KeyName.shown(status.bytes());
+    static String displayText(Status status) {
+        return KeyName.displayText(status.bytes());
     }
 
     /// A reply as redis-cli shows it. Text with several lines, such as that of INFO, is shown without quotes.
@@ -31,7 +31,7 @@ final class ReplyText {
     private static String of(@Nullable Object reply, String indent) {
         return switch (reply) {
             case null -> "(nil)";
-            case Status status -> (status.isError() ? "(error) " : "") + shown(status);
+            case Status status -> (status.isError() ? "(error) " : "") + displayText(status);
             case byte[] bytes -> quoted(bytes);
             case List<?> elements when elements.isEmpty() -> "(empty array)";
             case List<?> elements -> {
@@ -50,7 +50,7 @@ final class ReplyText {
 
     /// Unlike redis-cli, this keeps letters that are not ASCII.
     private static String quoted(byte[] bytes) {
-        var shown = KeyName.shown(bytes);
+        var shown = KeyName.displayText(bytes);
         return shown.contains("\"") || shown.contains("\\") ? KeyName.quoted(bytes) : "\"" + shown + "\"";
     }
 }

@@ -6,41 +6,41 @@ import java.time.Duration;
 
 /// A user who is logged in with one browser. An open page uses the session at least once a minute.
 final class Session {
-    private static final long IDLE_MAX_NS = Duration.ofMinutes(5).toNanos();
+    private static final long IDLE_TIMEOUT_NS = Duration.ofMinutes(5).toNanos();
 
     final String user;
     final Credentials credentials;
     final ClusterMonitor monitor;
     /// The CSRF token. Every request that changes something must contain it, so that pages of other sites cannot send
     /// such requests.
-    final String token;
+    final String csrfToken;
 
     private volatile boolean isEnded;
-    private volatile long usedNs = System.nanoTime();
+    private volatile long lastUsedNs = System.nanoTime();
 
-    Session(String user, Credentials credentials, ClusterMonitor monitor, String token) {
+    Session(String user, Credentials credentials, ClusterMonitor monitor, String csrfToken) {
         this.user = user;
         this.credentials = credentials;
         this.monitor = monitor;
-        this.token = token;
+        this.csrfToken = csrfToken;
     }
 
     /// Called by each request, and by an open page once a second.
     ///
     /// @throws OperatorException if the user was logged out
-    void use() {
+    void markUsed() {
         if (isEnded) {
             throw new OperatorException("not logged in");
         }
-        usedNs = System.nanoTime();
+        lastUsedNs = System.nanoTime();
     }
 
     long idleNs() {
-        return System.nanoTime() - usedNs;
+        return System.nanoTime() - lastUsedNs;
     }
 
     boolean isExpired() {
-        return idleNs() > IDLE_MAX_NS;
+        return idleNs() > IDLE_TIMEOUT_NS;
     }
 
     void end() {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 final class Sessions implements AutoCloseable {
     private static final int COUNT_MAX = 100;
 
-    private static final int LOGINS_MAX = 4;
+    private static final int CONCURRENT_LOGINS_MAX = 4;
 
     /// Each waiting login holds one of the console's connections.
     private static final int WAITING_LOGINS_MAX = 32;
@@ -25,27 +25,27 @@ final class Sessions implements AutoCloseable {
     private static final long LOGIN_WAIT_SECONDS = 5;
     private static final int SECRET_BYTES = 32;
     private static final Duration WRONG_PASSWORD_DELAY = Duration.ofSeconds(1);
-    private static final Duration CLEANING = Duration.ofSeconds(10);
+    private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(10);
 
     private final ClusterAccess cluster;
     private final ClusterMonitor monitor;
     private final SecureRandom random = new SecureRandom();
-    private final Map<String, Session> open = new ConcurrentHashMap<>();
-    private final Semaphore logins = new Semaphore(LOGINS_MAX);
-    private final Thread cleaner;
+    private final Map<String, Session> sessionsById = new ConcurrentHashMap<>();
+    private final Semaphore loginPermits = new Semaphore(CONCURRENT_LOGINS_MAX);
+    private final Thread cleanupThread;
 
     Sessions(ClusterAccess cluster) {
         this.cluster = cluster;
         monitor = new ClusterMonitor(cluster);
-        cleaner = Thread.ofVirtual().name("sessions").start(this::clean);
+        cleanupThread = Thread.ofVirtual().name("sessions").start(this::cleanupLoop);
     }
 
-    private void clean() {
+    private void cleanupLoop() {
         try {
             while (true) {
-                observe();
-                Thread.sleep(CLEANING);
-                endInvalid();
+                chooseMonitorCredentials();
+                Thread.sleep(CLEANUP_INTERVAL);
+                endInvalidSessions();
             }
         } catch (InterruptedException closed) {
             // The console is shutting down.
@@ -53,8 +53,8 @@ final class Sessions implements AutoCloseable {
     }
 
     /// Logs out each user who has closed all pages, was deleted, or whose password has changed.
-    void endInvalid() {
-        open.forEach((id, session) -> {
+    void endInvalidSessions() {
+        sessionsById.forEach((id, session) -> {
             if (session.isExpired() || cluster.isRefused(session.credentials)) {
                 logOut(id);
             }
@@ -62,15 +62,15 @@ final class Sessions implements AutoCloseable {
     }
 
     /// Chooses valid credentials for the monitor: those from the command line, or else those of a logged-in user.
-    private void observe() {
+    private void chooseMonitorCredentials() {
         var present = monitor.credentials();
         if (present == null || cluster.isRefused(present)) {
             Stream.concat(
                             Stream.of(cluster.ownCredentials()),
-                            open.values().stream().map(session -> session.credentials))
+                            sessionsById.values().stream().map(session -> session.credentials))
                     .filter(login -> !cluster.isRefused(login))
                     .findFirst()
-                    .ifPresent(monitor::use);
+                    .ifPresent(monitor::useCredentials);
         }
     }
 
@@ -79,25 +79,26 @@ final class Sessions implements AutoCloseable {
     ///
     /// @throws OperatorException if the cluster refuses
     String logIn(String user, String password) throws InterruptedException {
-        if (logins.getQueueLength() >= WAITING_LOGINS_MAX || !logins.tryAcquire(LOGIN_WAIT_SECONDS, TimeUnit.SECONDS)) {
+        if (loginPermits.getQueueLength() >= WAITING_LOGINS_MAX
+                || !loginPermits.tryAcquire(LOGIN_WAIT_SECONDS, TimeUnit.SECONDS)) {
             throw new OperatorException("too many logins at the same time: try again");
         }
         try {
             var credentials = cluster.logIn(user, password);
-            var id = secret();
+            var id = newSecret();
             synchronized (this) {
-                if (open.size() >= COUNT_MAX) {
-                    open.entrySet().stream()
+                if (sessionsById.size() >= COUNT_MAX) {
+                    sessionsById.entrySet().stream()
                             .max(Comparator.comparingLong(
                                     entry -> entry.getValue().idleNs()))
                             .ifPresent(idle -> logOut(idle.getKey()));
                 }
-                open.put(id, new Session(user, credentials, monitor, secret()));
+                sessionsById.put(id, new Session(user, credentials, monitor, newSecret()));
             }
             if (monitor.isFailing()) {
-                monitor.use(credentials);
+                monitor.useCredentials(credentials);
             } else {
-                observe();
+                chooseMonitorCredentials();
             }
             return id;
         } catch (OperatorException e) {
@@ -106,11 +107,11 @@ final class Sessions implements AutoCloseable {
             }
             throw e;
         } finally {
-            logins.release();
+            loginPermits.release();
         }
     }
 
-    private String secret() {
+    private String newSecret() {
         var bytes = new byte[SECRET_BYTES];
         random.nextBytes(bytes);
         return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
@@ -119,16 +120,16 @@ final class Sessions implements AutoCloseable {
     /// The session of a cookie; null if there is none.
     @Nullable
     Session find(String id) {
-        var session = open.get(id);
+        var session = sessionsById.get(id);
         if (session == null || session.isExpired()) {
             return null;
         }
-        session.use();
+        session.markUsed();
         return session;
     }
 
     void logOut(String id) {
-        var session = open.remove(id);
+        var session = sessionsById.remove(id);
         if (session != null) {
             session.end();
         }
@@ -136,8 +137,8 @@ final class Sessions implements AutoCloseable {
 
     @Override
     public void close() {
-        cleaner.interrupt();
-        open.keySet().forEach(this::logOut);
+        cleanupThread.interrupt();
+        sessionsById.keySet().forEach(this::logOut);
         monitor.close();
     }
 }

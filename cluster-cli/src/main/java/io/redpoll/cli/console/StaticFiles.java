@@ -9,39 +9,39 @@ import org.jspecify.annotations.Nullable;
 
 /// The files of the module `console`, compressed.
 final class StaticFiles {
-    private static final Map<String, String> TYPES = Map.of(
+    private static final Map<String, String> MIME_TYPES = Map.of(
             "/index.html", "text/html; charset=utf-8",
             "/console.js", "text/javascript; charset=utf-8",
             "/console.css", "text/css; charset=utf-8",
             "/icon.svg", "image/svg+xml");
 
-    private final Map<String, byte[]> compressed = new ConcurrentHashMap<>();
+    private final Map<String, byte[]> gzipCache = new ConcurrentHashMap<>();
 
     /// The MIME type of a file; null if there is no such file.
     @Nullable
-    String type(String path) {
-        return TYPES.get(name(path));
+    String mimeType(String path) {
+        return MIME_TYPES.get(fileName(path));
     }
 
-    private static String name(String path) {
+    private static String fileName(String path) {
         return path.equals("/") ? "/index.html" : path;
     }
 
     /// The compressed content of a file; null if it was not built.
-    byte @Nullable [] compressed(String path) throws IOException {
-        var name = name(path);
-        var gzip = compressed.get(name);
+    byte @Nullable [] gzippedContent(String path) throws IOException {
+        var name = fileName(path);
+        var gzip = gzipCache.get(name);
         if (gzip == null) {
-            gzip = read(name);
+            gzip = readAndCompress(name);
             if (gzip == null) {
                 return null;
             }
-            compressed.put(name, gzip);
+            gzipCache.put(name, gzip);
         }
         return gzip;
     }
 
-    private static byte @Nullable [] read(String name) throws IOException {
+    private static byte @Nullable [] readAndCompress(String name) throws IOException {
         try (var in = StaticFiles.class.getResourceAsStream("/io/redpoll/console" + name)) {
             if (in == null) {
                 return null;

@@ -38,7 +38,8 @@ import picocli.CommandLine.Parameters;
             "  cluster-cli aof truncate --at 81432 --to /data/copy /data/node-1"
         })
 public final class AofCommand {
-    private static final String PATH = "The data directory, the directory of the append-only file, or its manifest.";
+    private static final String PATH_HELP =
+            "The data directory, the directory of the append-only file, or its manifest.";
 
     private final Terminal terminal;
 
@@ -55,15 +56,15 @@ public final class AofCommand {
                         + " or the files were edited, written by another server, or damaged."
             })
     int check(
-            @Parameters(paramLabel = "DIR", description = PATH) Path path,
+            @Parameters(paramLabel = "DIR", description = PATH_HELP) Path path,
             @Option(names = "--json", description = "Writes JSON.") boolean isJson) {
         var base = new Base();
-        var config = LogDirectory.at(path);
-        var found = found(config, base);
+        var config = LogDirectory.findConfig(path);
+        var found = runCheck(config, base);
         if (isJson) {
             var json = Json.object()
                     .put("sound", found.problems().isEmpty())
-                    .put("keysInBase", base.contents.keys())
+                    .put("keysInBase", base.contents.keyCount())
                     .put("commands", found.commandCount())
                     .put("increments", found.incrementCount())
                     .put("epoch", found.lastEpoch())
@@ -75,12 +76,12 @@ public final class AofCommand {
             Json.print(terminal, json);
         } else {
             found.problems().forEach(terminal::error);
-            terminal.line("%s %s: %s keys in the base, %s commands in %d increments, up to position %d of epoch %d"
+            terminal.printLine("%s %s: %s keys in the base, %s commands in %d increments, up to position %d of epoch %d"
                     .formatted(
                             found.problems().isEmpty() ? terminal.styled(Style.GOOD, "[OK]") : "Read",
                             config.appendDirectoryPath(),
-                            Terminal.figure(base.contents.keys()),
-                            Terminal.figure(found.commandCount()),
+                            Terminal.formatNumber(base.contents.keyCount()),
+                            Terminal.formatNumber(found.commandCount()),
                             found.incrementCount(),
                             found.verifiedEnd(),
                             found.lastEpoch()));
@@ -95,14 +96,14 @@ public final class AofCommand {
                 "Lets a node load files that you edited on purpose, although their checksums are wrong.",
                 "It cannot tell an edit from damage: the node will serve whatever the files contain now."
             })
-    int accept(@Parameters(paramLabel = "DIR", description = PATH) Path path) {
-        var config = LogDirectory.at(path);
+    int accept(@Parameters(paramLabel = "DIR", description = PATH_HELP) Path path) {
+        var config = LogDirectory.findConfig(path);
         try {
             var accepted = AofEdits.accept(config, Disk.system(), new Base());
             var ok = terminal.styled(Style.GOOD, "[OK]");
-            accepted.forEach(file -> terminal.line("%s %s is accepted as it is now".formatted(ok, file)));
+            accepted.forEach(file -> terminal.printLine("%s %s is accepted as it is now".formatted(ok, file)));
             if (accepted.isEmpty()) {
-                terminal.line("%s %s has no changes to accept".formatted(ok, config.appendDirectoryPath()));
+                terminal.printLine("%s %s has no changes to accept".formatted(ok, config.appendDirectoryPath()));
             }
             return 0;
         } catch (IOException e) {
@@ -137,25 +138,25 @@ public final class AofCommand {
                             description =
                                     "The data directory of the copy, for a new node. It must be empty or not exist.")
                     Path to,
-            @Parameters(paramLabel = "DIR", description = PATH) Path path) {
-        var from = LogDirectory.at(path);
+            @Parameters(paramLabel = "DIR", description = PATH_HELP) Path path) {
+        var from = LogDirectory.findConfig(path);
         var copy = new AofTruncatedCopy(
                 from,
                 JournalConfig.defaults(to, from.appendDirectoryName(), from.appendFileName()),
                 Disk.system(),
                 new Base());
         var result = writeCopy(copy, at);
-        terminal.line("%s %s has everything before position %d: a base and %s commands%s"
+        terminal.printLine("%s %s has everything before position %d: a base and %s commands%s"
                 .formatted(
                         terminal.styled(Style.GOOD, "[OK]"),
                         to,
                         result.endPosition(),
-                        Terminal.figure(result.commandCount()),
+                        Terminal.formatNumber(result.commandCount()),
                         result.isWhole() ? "; nothing was left out" : ""));
         return 0;
     }
 
-    private static AofCheck.Found found(JournalConfig config, Base base) {
+    private static AofCheck.Found runCheck(JournalConfig config, Base base) {
         try {
             return AofCheck.run(config, Disk.system(), base);
         } catch (IOException e) {
@@ -164,15 +165,15 @@ public final class AofCommand {
     }
 
     private static AofTruncatedCopy.Made writeCopy(AofTruncatedCopy copy, String at) {
-        Long second = second(at);
+        Long second = parseEpochSecond(at);
         try {
-            return second == null ? copy.copyUpToPosition(offset(at)) : copy.copyUpToSecond(second);
+            return second == null ? copy.copyUpToPosition(parseOffset(at)) : copy.copyUpToSecond(second);
         } catch (IOException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }
     }
 
-    private static long offset(String at) {
+    private static long parseOffset(String at) {
         try {
             return Long.parseLong(at);
         } catch (NumberFormatException e) {
@@ -181,7 +182,7 @@ public final class AofCommand {
     }
 
     /// Null if the text is not a time in seconds.
-    private static @Nullable Long second(String at) {
+    private static @Nullable Long parseEpochSecond(String at) {
         try {
             if (at.startsWith("@")) {
                 return Long.valueOf(at.substring(1));
@@ -202,7 +203,7 @@ public final class AofCommand {
         public void command(int db, Slice[] arguments, int count) {}
 
         @Override
-        public long snapshot(Path path, long address, long size) throws IOException {
+        public long loadSnapshot(Path path, long address, long size) throws IOException {
             try (var file = new RdbFile(path)) {
                 return file.readSnapshot(contents);
             }

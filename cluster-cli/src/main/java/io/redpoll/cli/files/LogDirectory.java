@@ -9,23 +9,23 @@ import java.util.List;
 
 /// The directory of an append-only file of several parts, found by its manifest.
 final class LogDirectory {
-    private static final String MANIFEST = ".manifest";
+    private static final String MANIFEST_SUFFIX = ".manifest";
 
     private LogDirectory() {}
 
     /// @param path the manifest, the directory that it is in, or the data directory with `appendonlydir`
     /// @throws OperatorException if there is no manifest, or more than one
-    static JournalConfig at(Path path) {
-        if (Files.isRegularFile(path) && path.toString().endsWith(MANIFEST)) {
+    static JournalConfig findConfig(Path path) {
+        if (Files.isRegularFile(path) && path.toString().endsWith(MANIFEST_SUFFIX)) {
             return of(path);
         }
-        var manifests = manifests(path);
+        var manifests = listManifests(path);
         if (manifests.isEmpty()) {
-            manifests = manifests(JournalConfig.defaults(path).appendDirectoryPath());
+            manifests = listManifests(JournalConfig.defaults(path).appendDirectoryPath());
         }
         if (manifests.size() != 1) {
             throw new OperatorException("%s has %s: name the manifest of an append-only file, or its directory"
-                    .formatted(path, manifests.isEmpty() ? "no *" + MANIFEST : "several *" + MANIFEST));
+                    .formatted(path, manifests.isEmpty() ? "no *" + MANIFEST_SUFFIX : "several *" + MANIFEST_SUFFIX));
         }
         return of(manifests.getFirst());
     }
@@ -39,15 +39,15 @@ final class LogDirectory {
         }
         var name = absolute.getFileName().toString();
         return JournalConfig.defaults(
-                data, directory.getFileName().toString(), name.substring(0, name.length() - MANIFEST.length()));
+                data, directory.getFileName().toString(), name.substring(0, name.length() - MANIFEST_SUFFIX.length()));
     }
 
-    private static List<Path> manifests(Path directory) {
+    private static List<Path> listManifests(Path directory) {
         if (!Files.isDirectory(directory)) {
             return List.of();
         }
         try (var files = Files.list(directory)) {
-            return files.filter(file -> file.toString().endsWith(MANIFEST))
+            return files.filter(file -> file.toString().endsWith(MANIFEST_SUFFIX))
                     .filter(Files::isRegularFile)
                     .sorted()
                     .toList();

@@ -45,19 +45,19 @@ public final class RdbCommand {
             Json.print(
                     terminal,
                     Json.object()
-                            .put("keys", contents.keys())
-                            .put("expires", contents.expiring())
+                            .put("keys", contents.keyCount())
+                            .put("expires", contents.expiringKeyCount())
                             .put("databases", contents.databases().size())
-                            .put("libraries", contents.libraries()));
+                            .put("libraries", contents.libraryCount()));
         } else {
-            terminal.line("%s %s: %s keys in %d databases, %s of them with an expiry; %d libraries of functions"
+            terminal.printLine("%s %s: %s keys in %d databases, %s of them with an expiry; %d libraries of functions"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
                             path,
-                            Terminal.figure(contents.keys()),
+                            Terminal.formatNumber(contents.keyCount()),
                             contents.databases().size(),
-                            Terminal.figure(contents.expiring()),
-                            contents.libraries()));
+                            Terminal.formatNumber(contents.expiringKeyCount()),
+                            contents.libraryCount()));
         }
         return 0;
     }

@@ -7,19 +7,19 @@ import java.util.Set;
 /// Counts the content of an RDB file.
 public final class RdbContents implements RdbFile.Visitor {
     private final Set<Integer> databases = new HashSet<>();
-    private long keys;
-    private long expiring;
-    private int libraries;
+    private long keyCount;
+    private long expiringKeyCount;
+    private int libraryCount;
 
     @Override
-    public void library(byte[] text) {
-        libraries++;
+    public void onLibrary(byte[] text) {
+        libraryCount++;
     }
 
     @Override
-    public void entry(RdbFile.Entry entry) {
-        keys++;
-        expiring += entry.expiresAtMs() > 0 ? 1 : 0;
+    public void onEntry(RdbFile.Entry entry) {
+        keyCount++;
+        expiringKeyCount += entry.expiresAtMs() > 0 ? 1 : 0;
         databases.add(entry.database());
     }
 
@@ -28,16 +28,16 @@ public final class RdbContents implements RdbFile.Visitor {
         return databases;
     }
 
-    public long keys() {
-        return keys;
+    public long keyCount() {
+        return keyCount;
     }
 
     /// Number of keys that expire.
-    long expiring() {
-        return expiring;
+    long expiringKeyCount() {
+        return expiringKeyCount;
     }
 
-    public int libraries() {
-        return libraries;
+    public int libraryCount() {
+        return libraryCount;
     }
 }

@@ -13,39 +13,40 @@ import java.util.function.LongSupplier;
 /// Sends the commands that a [SourceLink] receives to the target, in the same order. Used by one thread.
 final class CommandReplay implements AutoCloseable {
     /// How many bytes of commands are sent before the source gets an acknowledgement.
-    private static final int PART_BYTES = 1 << 20;
+    private static final int BATCH_BYTES = 1 << 20;
 
     /// A command that is longer than this ends the import.
-    private static final int COMMAND_BYTES_MAX = Slice.VALUE_BYTES_MAX + PART_BYTES;
+    private static final int COMMAND_BYTES_MAX = Slice.VALUE_BYTES_MAX + BATCH_BYTES;
 
-    private static final long IDLE_MS = 100;
+    private static final long READ_TIMEOUT_MS = 100;
 
     private final SourceLink link;
     private final CommandSender sender;
     private final RespReader reader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
-    private final ByteBuf buffer = UnpooledByteBufAllocator.DEFAULT.directBuffer(PART_BYTES);
-    private long consumed;
-    private volatile long applied;
+    private final ByteBuf buffer = UnpooledByteBufAllocator.DEFAULT.directBuffer(BATCH_BYTES);
+    private long consumedBytes;
+    private volatile long appliedOffset;
 
     CommandReplay(SourceLink link, CommandSender sender) {
         this.link = link;
         this.sender = sender;
-        this.applied = link.begin();
+        this.appliedOffset = link.begin();
     }
 
     /// The offset up to which the target has run the commands. For any thread.
-    long applied() {
-        return applied;
+    long appliedOffset() {
+        return appliedOffset;
     }
 
     /// Runs commands until an offset is reached.
     ///
-    /// @param end supplies that offset and is polled periodically; `Long.MAX_VALUE` while the offset is unknown
+    /// @param endOffset supplies that offset and is polled periodically; `Long.MAX_VALUE` while the offset is
+    ///     unknown
     /// @throws OperatorException if the link ends before that, or sends anything other than commands
-    void run(LongSupplier end) {
-        while (applied < end.getAsLong()) {
-            if (read() == 0) {
+    void run(LongSupplier endOffset) {
+        while (appliedOffset < endOffset.getAsLong()) {
+            if (fillBuffer() == 0) {
                 link.requireAlive();
                 continue;
             }
@@ -61,24 +62,24 @@ final class CommandReplay implements AutoCloseable {
                         link.master().displayText() + " sent data that is not a command: " + reader.error());
             }
             buffer.skipBytes((int) (next - first));
-            consumed += next - first;
+            consumedBytes += next - first;
             sender.flush();
-            applied = link.begin() + consumed;
-            link.applied(applied);
+            appliedOffset = link.begin() + consumedBytes;
+            link.setAppliedOffset(appliedOffset);
             if (sender.takeAcknowledgementWanted()) {
                 link.acknowledgeNow();
             }
         }
     }
 
-    private int read() {
+    private int fillBuffer() {
         buffer.discardReadBytes();
         if (buffer.readableBytes() > COMMAND_BYTES_MAX) {
             throw new OperatorException(link.master().displayText() + " sent a command of more than 1 GB");
         }
-        buffer.ensureWritable(PART_BYTES);
+        buffer.ensureWritable(BATCH_BYTES);
         try {
-            int read = link.commands().read(buffer.nioBuffer(buffer.writerIndex(), PART_BYTES), IDLE_MS);
+            int read = link.commandSpool().read(buffer.nioBuffer(buffer.writerIndex(), BATCH_BYTES), READ_TIMEOUT_MS);
             buffer.writerIndex(buffer.writerIndex() + read);
             return read;
         } catch (IOException e) {

@@ -1,6 +1,6 @@
 package io.redpoll.cli.importing;
 
-import static io.redpoll.cli.connection.Pipeline.words;
+import static io.redpoll.cli.connection.Pipeline.toArguments;
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
 import io.redpoll.cli.cluster.TargetMasters;
@@ -43,9 +43,9 @@ final class CrossSlotCommand {
 
     /// @param positions indexes of the keys among the words
     void run(byte[][] command, KeyPositions positions) {
-        masters.forEach(Pipeline::await);
+        masters.forEach(Pipeline::awaitReplies);
         int destinationSlot = HashSlot.of(command[positions.positionOf(0)]);
-        var destinationMaster = masters.get(target.indexOf(destinationSlot));
+        var destinationMaster = masters.get(target.nodeIndexOf(destinationSlot));
         Map<String, Copy> copies = new LinkedHashMap<>();
         var moved = command.clone();
         for (int i = 0; i < positions.count(); i++) {
@@ -55,10 +55,10 @@ final class CrossSlotCommand {
             }
             var copy = copies.get(Arrays.toString(key));
             if (copy == null) {
-                copy = new Copy(
-                        ("{" + tag(destinationSlot) + "}:cluster-cli-import:" + copies.size()).getBytes(US_ASCII));
+                copy = new Copy(("{" + hashTagFor(destinationSlot) + "}:cluster-cli-import:" + copies.size())
+                        .getBytes(US_ASCII));
                 copies.put(Arrays.toString(key), copy);
-                copy(master(key), key, destinationMaster, copy.name);
+                copy(masterOf(key), key, destinationMaster, copy.name);
             }
             copy.isWritten |= positions.accessOf(i).changesData();
             moved[positions.positionOf(i)] = copy.name;
@@ -69,29 +69,29 @@ final class CrossSlotCommand {
             var copy = copies.remove(Arrays.toString(key));
             if (copy != null) {
                 if (copy.isWritten) {
-                    copy(destinationMaster, copy.name, master(key), key);
+                    copy(destinationMaster, copy.name, masterOf(key), key);
                 }
-                destinationMaster.send(words("UNLINK", copy.name));
+                destinationMaster.send(toArguments("UNLINK", copy.name));
             }
         }
     }
 
-    private Pipeline master(byte[] key) {
-        return masters.get(target.indexOf(HashSlot.of(key)));
+    private Pipeline masterOf(byte[] key) {
+        return masters.get(target.nodeIndexOf(HashSlot.of(key)));
     }
 
     /// Copies a key with its expiry time. If the key does not exist, the destination key is deleted.
     private static void copy(Pipeline from, byte[] name, Pipeline to, byte[] newName) {
-        if (!(ask(from, words("DUMP", name)) instanceof byte[] value)) {
-            to.send(words("UNLINK", newName));
+        if (!(callOrThrow(from, toArguments("DUMP", name)) instanceof byte[] value)) {
+            to.send(toArguments("UNLINK", newName));
             return;
         }
-        var expiresAtMs = ask(from, words("PEXPIRETIME", name)) instanceof Long at && at > 0 ? at : 0L;
-        to.send(words("RESTORE", newName, expiresAtMs, value, "ABSTTL", "REPLACE"));
+        var expiresAtMs = callOrThrow(from, toArguments("PEXPIRETIME", name)) instanceof Long at && at > 0 ? at : 0L;
+        to.send(toArguments("RESTORE", newName, expiresAtMs, value, "ABSTTL", "REPLACE"));
     }
 
-    private static @Nullable Object ask(Pipeline node, byte[][] words) {
-        var reply = node.ask(words);
+    private static @Nullable Object callOrThrow(Pipeline node, byte[][] words) {
+        var reply = node.call(words);
         if (reply instanceof String error) {
             throw new OperatorException(
                     node.address().displayText() + " refused " + new String(words[0], US_ASCII) + ": " + error);
@@ -100,7 +100,7 @@ final class CrossSlotCommand {
     }
 
     /// A hash tag for the slot: the lowest number that hashes to that slot.
-    static String tag(int slot) {
+    static String hashTagFor(int slot) {
         try (var arena = Arena.ofConfined()) {
             var digits = arena.allocate(TAG_BYTES_MAX);
             for (int number = 0; ; number++) {

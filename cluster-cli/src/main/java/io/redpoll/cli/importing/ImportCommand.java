@@ -49,15 +49,15 @@ import picocli.CommandLine.Parameters;
             "  cluster-cli import --from redis://admin:secret@10.0.0.5:6379 --follow --compare"
         })
 public final class ImportCommand implements Callable<Integer> {
-    private static final String COMPLETE = "The target has everything. Connect the clients to it now.";
+    private static final String CUTOVER_MESSAGE = "The target has everything. Connect the clients to it now.";
 
     /// The target has caught up if it lags behind each master by less than this. It applies that much in a few
     /// hundredths of a second.
-    private static final long CAUGHT_UP_BYTES_MAX = 1 << 20;
+    private static final long CAUGHT_UP_LAG_BYTES_MAX = 1 << 20;
 
     private final Terminal terminal;
-    private final SkippedData leftOut = new SkippedData();
-    private final AtomicLong keys = new AtomicLong();
+    private final SkippedData skippedData = new SkippedData();
+    private final AtomicLong copiedKeyCount = new AtomicLong();
 
     @Option(
             names = "--from",
@@ -70,20 +70,20 @@ public final class ImportCommand implements Callable<Integer> {
                         + " masters, add /NAME."
             })
     @SuppressWarnings("NullAway.Init") // set by picocli
-    private SourceAddress from;
+    private SourceAddress sourceAddress;
 
     @Option(
             names = "--follow",
             description = "Continue with the writes of the source's clients until you press Enter or Ctrl-C.")
-    private boolean isFollowed;
+    private boolean followsWrites;
 
     @Option(
             names = "--replace",
             description = "Accept a target that has keys, and replace those that the source has, too.")
-    private boolean isReplacing;
+    private boolean replacesKeys;
 
     @Option(names = "--compare", description = "Compare all keys with the source at the end.")
-    private boolean isCompared;
+    private boolean comparesKeys;
 
     @Option(
             names = "--work-dir",
@@ -96,7 +96,7 @@ public final class ImportCommand implements Callable<Integer> {
             paramLabel = "HOST:PORT",
             description =
                     "The target: a node, or any node of a cluster (default: " + ClusterOptions.DEFAULT_NODE + ").")
-    private @Nullable HostAndPort seed;
+    private @Nullable HostAndPort targetSeed;
 
     @Option(names = "--json", description = "Write JSON instead of text.")
     private boolean isJson;
@@ -108,7 +108,7 @@ public final class ImportCommand implements Callable<Integer> {
     private boolean hasCaughtUp;
 
     /// Whether the target had keys before the import.
-    private boolean hadKeys;
+    private boolean targetHadKeys;
 
     public ImportCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -117,26 +117,27 @@ public final class ImportCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         long beganNs = System.nanoTime();
-        var password = from.password() == null ? System.getenv("REDPOLL_SOURCE_AUTH") : from.password();
-        var sourceCredentials = credentials.of(from.user(), password, from.isEncrypted());
-        var sources = Sources.of(from, sourceCredentials);
-        var target = target();
+        var password =
+                sourceAddress.password() == null ? System.getenv("REDPOLL_SOURCE_AUTH") : sourceAddress.password();
+        var sourceCredentials = credentials.of(sourceAddress.user(), password, sourceAddress.isEncrypted());
+        var sources = Sources.of(sourceAddress, sourceCredentials);
+        var target = findTargetMasters();
         requireCompatible(sources, target);
-        var directory = directory();
-        try (var _ = new Cleanup(() -> make(directory), () -> remove(directory))) {
+        var directory = newWorkDirectoryPath();
+        try (var _ = new Cleanup(() -> createPrivateDirectory(directory), () -> deleteRecursively(directory))) {
             copy(sources, sourceCredentials, target, directory);
         }
-        report((System.nanoTime() - beganNs) / 1_000_000);
+        printReport((System.nanoTime() - beganNs) / 1_000_000);
         return isComplete() ? 0 : 1;
     }
 
-    private TargetMasters target() {
-        var asked = ClusterOptions.nodeOrDefault(seed);
+    private TargetMasters findTargetMasters() {
+        var asked = ClusterOptions.nodeOrDefault(targetSeed);
         try (var node = new ServerConnection(asked, credentials)) {
-            if ("1".equals(Sources.info(node, "cluster", "cluster_enabled"))) {
+            if ("1".equals(Sources.readInfoField(node, "cluster", "cluster_enabled"))) {
                 return TargetMasters.of(ClusterMasters.of(node));
             }
-            if (!"master".equals(Sources.info(node, "replication", "role"))) {
+            if (!"master".equals(Sources.readInfoField(node, "replication", "role"))) {
                 throw new OperatorException(asked.displayText() + " is a replica: name its master");
             }
             return TargetMasters.of(asked);
@@ -144,34 +145,34 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private void requireCompatible(Sources sources, TargetMasters target) {
-        long there = 0;
+        long targetKeyCount = 0;
         for (var node : target.nodes()) {
             if (sources.masters().containsKey(node)) {
                 throw new OperatorException(node.displayText() + " is both the source and the target");
             }
             try (var client = new ServerConnection(node, credentials)) {
-                there += String.valueOf(client.call(List.of("INFO", "keyspace")))
+                targetKeyCount += String.valueOf(client.call(List.of("INFO", "keyspace")))
                         .lines()
                         .filter(line -> line.matches("db[0-9]+:keys=[0-9]+,.*"))
                         .mapToLong(line -> Long.parseLong(line.substring(line.indexOf('=') + 1, line.indexOf(','))))
                         .sum();
             }
         }
-        hadKeys = there > 0;
-        if (hadKeys && !isReplacing) {
+        targetHadKeys = targetKeyCount > 0;
+        if (targetHadKeys && !replacesKeys) {
             throw new OperatorException("the target is not empty: it holds %s keys. Use --replace to overwrite the keys"
-                            .formatted(Terminal.figure(there))
+                            .formatted(Terminal.formatNumber(targetKeyCount))
                     + " that the source has, too");
         }
     }
 
     /// The path of a new working directory for the source's data, which other users must not be able to read.
-    private Path directory() {
+    private Path newWorkDirectoryPath() {
         var parent = workDirectory == null ? Path.of(System.getProperty("java.io.tmpdir")) : workDirectory;
         return parent.resolve("redpoll-import-" + UUID.randomUUID());
     }
 
-    private static void make(Path directory) {
+    private static void createPrivateDirectory(Path directory) {
         try {
             Files.createDirectory(
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
@@ -180,7 +181,7 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private static void remove(Path directory) {
+    private static void deleteRecursively(Path directory) {
         while (Files.exists(directory)) {
             try (var files = Files.walk(directory)) {
                 for (var file : files.sorted(Comparator.reverseOrder()).toList()) {
@@ -198,9 +199,9 @@ public final class ImportCommand implements Callable<Integer> {
         try {
             run(sources, sourceCredentials, target, directory);
         } catch (OperatorException e) {
-            var remedy = hadKeys ? "" : ": empty it and begin again";
-            throw new OperatorException(
-                    e.getMessage() + (keys.get() == 0 ? "" : "; the target has only a part of the data" + remedy));
+            var remedy = targetHadKeys ? "" : ": empty it and begin again";
+            throw new OperatorException(e.getMessage()
+                    + (copiedKeyCount.get() == 0 ? "" : "; the target has only a part of the data" + remedy));
         }
     }
 
@@ -209,30 +210,34 @@ public final class ImportCommand implements Callable<Integer> {
         try {
             for (var source : sources.masters().entrySet()) {
                 imports.add(new SourceImport(
-                        new SourceLink(source.getKey(), sourceCredentials, own(directory)),
+                        new SourceLink(source.getKey(), sourceCredentials, newServerDirectory(directory)),
                         source.getValue(),
                         target,
                         credentials,
-                        leftOut,
-                        keys));
+                        skippedData,
+                        copiedKeyCount));
             }
-            if (isFollowed) {
+            if (followsWrites) {
                 try (var mode = new ImportMode(target, credentials)) {
                     mode.begin();
-                    copy(imports).forEach(ImportCommand::remove);
-                    follow(imports);
+                    copy(imports).forEach(ImportCommand::deleteRecursively);
+                    followUntilCutover(imports);
                 }
-                requireUnchanged(sources, sourceCredentials);
-                if (isCompared) {
-                    compare(sources, () -> snapshots(sources, sourceCredentials, directory), target, directory);
+                requireSameSourceLayout(sources, sourceCredentials);
+                if (comparesKeys) {
+                    compareWithSource(
+                            sources,
+                            () -> downloadSourceSnapshots(sources, sourceCredentials, directory),
+                            target,
+                            directory);
                 } else {
                     announceCutover();
                 }
             } else {
                 var files = copy(imports);
-                requireUnchanged(sources, sourceCredentials);
-                if (isCompared) {
-                    compare(sources, () -> files, target, directory);
+                requireSameSourceLayout(sources, sourceCredentials);
+                if (comparesKeys) {
+                    compareWithSource(sources, () -> files, target, directory);
                 }
             }
         } finally {
@@ -241,17 +246,20 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private void announceCutover() {
-        printLine(leftOut.isEmpty() ? COMPLETE : "The last writes have arrived, but some data was not imported.");
+        printLine(
+                skippedData.isEmpty()
+                        ? CUTOVER_MESSAGE
+                        : "The last writes have arrived, but some data was not imported.");
     }
 
-    private void requireUnchanged(Sources sources, Credentials sourceCredentials) {
-        if (sources.isCluster() && !Sources.of(from, sourceCredentials).equals(sources)) {
+    private void requireSameSourceLayout(Sources sources, Credentials sourceCredentials) {
+        if (sources.isCluster() && !Sources.of(sourceAddress, sourceCredentials).equals(sources)) {
             throw new OperatorException("slots of the source moved, or a master was replaced, during the import");
         }
     }
 
     /// A new subdirectory for the data of one server.
-    private static Path own(Path directory) {
+    private static Path newServerDirectory(Path directory) {
         try {
             return Files.createTempDirectory(directory, "server");
         } catch (IOException e) {
@@ -259,29 +267,29 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private static List<Path> snapshots(Sources sources, Credentials sourceCredentials, Path directory) {
+    private static List<Path> downloadSourceSnapshots(Sources sources, Credentials sourceCredentials, Path directory) {
         try (var snapshots = new Snapshots(List.copyOf(sources.masters().keySet()), sourceCredentials, directory)) {
-            return snapshots.receive();
+            return snapshots.receiveFiles();
         }
     }
 
     /// Compares the target, as it is at the start of this method, with RDB files of the source.
     ///
     /// @param files supplies a file for each master of the source, in the order of the masters
-    private void compare(Sources sources, Supplier<List<Path>> files, TargetMasters target, Path directory) {
+    private void compareWithSource(Sources sources, Supplier<List<Path>> files, TargetMasters target, Path directory) {
         try (var snapshots = new Snapshots(target.nodes(), credentials, directory)) {
-            if (isFollowed) {
+            if (followsWrites) {
                 announceCutover();
             }
             comparison = new SnapshotComparison(
                     files.get(),
                     List.copyOf(sources.masters().values()),
-                    snapshots.receive(),
+                    snapshots.receiveFiles(),
                     target.isCluster(),
-                    isReplacing,
+                    replacesKeys,
                     System.currentTimeMillis());
         }
-        progress("comparing");
+        showProgress("comparing");
         comparison.run();
     }
 
@@ -292,9 +300,9 @@ public final class ImportCommand implements Callable<Integer> {
         Snapshots(List<HostAndPort> servers, Credentials credentials, Path directory) {
             try {
                 for (var server : servers) {
-                    var link = new SourceLink(server, credentials, own(directory));
+                    var link = new SourceLink(server, credentials, newServerDirectory(directory));
                     links.add(link);
-                    link.beginSnapshot();
+                    link.requestSnapshotEarly();
                 }
             } catch (OperatorException e) {
                 close();
@@ -302,7 +310,7 @@ public final class ImportCommand implements Callable<Integer> {
             }
         }
 
-        List<Path> receive() {
+        List<Path> receiveFiles() {
             return links.stream().map(SourceLink::receiveSnapshot).toList();
         }
 
@@ -315,20 +323,21 @@ public final class ImportCommand implements Callable<Integer> {
     private List<Path> copy(List<SourceImport> imports) {
         try (var tasks = new Tasks<Path>()) {
             for (var source : imports) {
-                tasks.begin(() -> source.copy(isFollowed));
+                tasks.begin(() -> source.copy(followsWrites));
             }
-            return tasks.await(() -> progress("copied " + Terminal.figure(keys.get()) + " keys"));
+            return tasks.awaitAll(
+                    () -> showProgress("copied " + Terminal.formatNumber(copiedKeyCount.get()) + " keys"));
         }
     }
 
-    private void follow(List<SourceImport> imports) {
+    private void followUntilCutover(List<SourceImport> imports) {
         var isFinished = new AtomicBoolean();
         Runnable end = () -> {
             if (!isFinished.compareAndSet(false, true)) {
                 Runtime.getRuntime().exit(CommandLine.ExitCode.SOFTWARE);
             }
             try {
-                imports.forEach(SourceImport::end);
+                imports.forEach(SourceImport::endAtCurrentOffset);
             } catch (OperatorException e) {
                 terminal.error(e.getMessage() + ". Try again");
                 isFinished.set(false);
@@ -346,65 +355,68 @@ public final class ImportCommand implements Callable<Integer> {
         try (var tasks = new Tasks<Boolean>()) {
             for (var source : imports) {
                 tasks.begin(() -> {
-                    source.follow(hadKeys);
+                    source.replayCommands(targetHadKeys);
                     return true;
                 });
             }
-            tasks.await(() -> showLag(imports, isFinished.get()));
+            tasks.awaitAll(() -> showLag(imports, isFinished.get()));
         }
     }
 
     /// Asks for the cutover only after the writes from the time of the copy are applied, so that it is short.
     private void showLag(List<SourceImport> imports, boolean isFinished) {
         var lags = imports.stream().mapToLong(SourceImport::lagBytes).summaryStatistics();
-        if (!hasCaughtUp && !isFinished && lags.getMax() <= CAUGHT_UP_BYTES_MAX) {
+        if (!hasCaughtUp && !isFinished && lags.getMax() <= CAUGHT_UP_LAG_BYTES_MAX) {
             hasCaughtUp = true;
             printLine("The target has caught up. Stop the writes of the source's clients, then press Enter.");
         }
-        progress("%s bytes of commands behind the source".formatted(Terminal.figure(lags.getSum())));
+        showProgress("%s bytes of commands behind the source".formatted(Terminal.formatNumber(lags.getSum())));
     }
 
     private void printLine(String line) {
         if (!isJson) {
-            terminal.line(line);
+            terminal.printLine(line);
         }
     }
 
-    private void progress(String text) {
+    private void showProgress(String text) {
         if (!isJson) {
-            terminal.progress(text);
+            terminal.showProgress(text);
         }
     }
 
     private boolean isComplete() {
-        return leftOut.isEmpty() && (comparison == null || comparison.different() == 0);
+        return skippedData.isEmpty() && (comparison == null || comparison.differentKeyCount() == 0);
     }
 
-    private void report(long milliseconds) {
+    private void printReport(long milliseconds) {
         if (isJson) {
-            var json = Json.object().put("keys", keys.get()).put("milliseconds", milliseconds);
+            var json = Json.object().put("keys", copiedKeyCount.get()).put("milliseconds", milliseconds);
             var kinds = json.putObject("leftOut");
-            leftOut.counts().forEach((kind, count) -> kinds.put(kind, count.sum()));
+            skippedData.countsByKind().forEach((kind, count) -> kinds.put(kind, count.sum()));
             if (comparison != null) {
-                json.put("compared", comparison.compared()).put("different", comparison.different());
+                json.put("compared", comparison.comparedKeyCount()).put("different", comparison.differentKeyCount());
                 var lines = json.putArray("differences");
-                comparison.shown().forEach(lines::add);
+                comparison.differenceLines().forEach(lines::add);
             }
             Json.print(terminal, json);
             return;
         }
-        leftOut.counts()
+        skippedData
+                .countsByKind()
                 .forEach((kind, count) ->
-                        terminal.error("not imported: %s %s".formatted(Terminal.figure(count.sum()), kind)));
+                        terminal.error("not imported: %s %s".formatted(Terminal.formatNumber(count.sum()), kind)));
         if (comparison != null) {
-            comparison.shown().forEach(terminal::line);
-            terminal.line("%s keys compared, %s differ"
-                    .formatted(Terminal.figure(comparison.compared()), Terminal.figure(comparison.different())));
+            comparison.differenceLines().forEach(terminal::printLine);
+            terminal.printLine("%s keys compared, %s differ"
+                    .formatted(
+                            Terminal.formatNumber(comparison.comparedKeyCount()),
+                            Terminal.formatNumber(comparison.differentKeyCount())));
         }
-        terminal.line("%s %s keys copied in %.1f s"
+        terminal.printLine("%s %s keys copied in %.1f s"
                 .formatted(
                         isComplete() ? terminal.styled(Style.GOOD, "[OK]") : "Incomplete:",
-                        Terminal.figure(keys.get()),
+                        Terminal.formatNumber(copiedKeyCount.get()),
                         milliseconds / 1e3));
     }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 final class ImportMode implements AutoCloseable {
     private final TargetMasters target;
     private final Credentials credentials;
-    private final Thread atExit = new Thread(this::end);
+    private final Thread shutdownHook = new Thread(this::disable);
 
     ImportMode(TargetMasters target, Credentials credentials) {
         this.target = target;
@@ -24,16 +24,16 @@ final class ImportMode implements AutoCloseable {
     }
 
     void begin() {
-        Runtime.getRuntime().addShutdownHook(atExit);
-        target.nodes().forEach(node -> set(node, "yes"));
+        Runtime.getRuntime().addShutdownHook(shutdownHook);
+        target.nodes().forEach(node -> setImportMode(node, "yes"));
     }
 
     /// Marks these connections as carrying the commands of the source (CLIENT IMPORT-SOURCE).
-    static void enter(List<Pipeline> connections) {
-        connections.forEach(connection -> connection.send(Pipeline.words("CLIENT", "IMPORT-SOURCE", "ON")));
+    static void markAsImportSource(List<Pipeline> connections) {
+        connections.forEach(connection -> connection.send(Pipeline.toArguments("CLIENT", "IMPORT-SOURCE", "ON")));
     }
 
-    private void set(HostAndPort node, String value) {
+    private void setImportMode(HostAndPort node, String value) {
         try (var client = new ServerConnection(node, credentials)) {
             var reply = client.call(List.of("CONFIG", "SET", "import-mode", value));
             if (!"OK".equals(reply)) {
@@ -42,10 +42,10 @@ final class ImportMode implements AutoCloseable {
         }
     }
 
-    private void end() {
+    private void disable() {
         for (var node : target.nodes()) {
             try {
-                set(node, "no");
+                setImportMode(node, "no");
             } catch (OperatorException e) {
                 System.err.println(
                         e.getMessage() + "; expired keys stay there until CONFIG SET import-mode no, or a restart");
@@ -56,8 +56,8 @@ final class ImportMode implements AutoCloseable {
     @Override
     public void close() {
         try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
-            end();
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
+            disable();
         } catch (IllegalStateException alreadyExiting) {
             // The shutdown hook ends the import mode.
         }

@@ -14,51 +14,57 @@ final class ProducerIds {
 
     /// Removes the IDMP or IDMPAUTO option with its values.
     ///
-    /// @param add the words of an XADD
+    /// @param xaddWords the words of an XADD
     /// @return the command without the option; an empty array if the entry is a duplicate
-    static byte[][] removed(byte[][] add) {
+    static byte[][] removeIdmpOption(byte[][] xaddWords) {
         int at = 2;
-        while (at < add.length) {
-            switch (text(add[at])) {
+        while (at < xaddWords.length) {
+            switch (optionName(xaddWords[at])) {
                 case "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED" -> at++;
                 case "LIMIT" -> at += 2;
                 case "MAXLEN", "MINID" ->
-                    at += at + 1 < add.length && text(add[at + 1]).matches("[=~]") ? 3 : 2;
+                    at += at + 1 < xaddWords.length
+                                    && optionName(xaddWords[at + 1]).matches("[=~]")
+                            ? 3
+                            : 2;
                 case "IDMP" -> {
-                    return isDuplicate(add, at + 3) ? new byte[0][] : without(add, at, 3);
+                    return isDuplicate(xaddWords, at + 3) ? new byte[0][] : withoutWords(xaddWords, at, 3);
                 }
                 case "IDMPAUTO" -> {
-                    return isDuplicate(add, at + 2) ? new byte[0][] : without(add, at, 2);
+                    return isDuplicate(xaddWords, at + 2) ? new byte[0][] : withoutWords(xaddWords, at, 2);
                 }
                 default -> {
-                    return add; // the entry's id, after which its fields follow
+                    return xaddWords; // the entry's id, after which its fields follow
                 }
             }
         }
-        return add;
+        return xaddWords;
     }
 
-    private static boolean isDuplicate(byte[][] add, int from) {
+    private static boolean isDuplicate(byte[][] xaddWords, int from) {
         int at = from;
-        while (at < add.length) {
-            switch (text(add[at])) {
+        while (at < xaddWords.length) {
+            switch (optionName(xaddWords[at])) {
                 case "NOMKSTREAM", "KEEPREF", "DELREF", "ACKED" -> at++;
                 case "LIMIT" -> at += 2;
                 case "MAXLEN", "MINID" ->
-                    at += at + 1 < add.length && text(add[at + 1]).matches("[=~]") ? 3 : 2;
+                    at += at + 1 < xaddWords.length
+                                    && optionName(xaddWords[at + 1]).matches("[=~]")
+                            ? 3
+                            : 2;
                 default -> {
-                    return text(add[at]).equals("*");
+                    return optionName(xaddWords[at]).equals("*");
                 }
             }
         }
         return false;
     }
 
-    private static String text(byte[] word) {
+    private static String optionName(byte[] word) {
         return word.length > 16 ? "" : new String(word, US_ASCII).toUpperCase(Locale.ROOT);
     }
 
-    private static byte[][] without(byte[][] words, int first, int count) {
+    private static byte[][] withoutWords(byte[][] words, int first, int count) {
         return Stream.concat(
                         Arrays.stream(words, 0, first),
                         Arrays.stream(words, Math.min(words.length, first + count), words.length))

@@ -15,14 +15,16 @@ final class SkippedData {
     /// Valkey's filters, and Redis's in another version.
     private static final Set<String> BLOOM_TYPES = Set.of("bloomfltr", "MBbloom--");
 
-    private final Map<String, LongAdder> counts = new ConcurrentSkipListMap<>();
+    private final Map<String, LongAdder> countsByKind = new ConcurrentSkipListMap<>();
     private volatile boolean hasBloomFilters;
 
     /// @param kind what was skipped and why, as a plural noun phrase
     void add(String kind) {
         var name = kind.length() > KIND_LENGTH_MAX ? kind.substring(0, KIND_LENGTH_MAX) + "…" : kind;
-        boolean isNew = !counts.containsKey(name) && counts.size() >= KINDS_MAX;
-        counts.computeIfAbsent(isNew ? "others" : name, key -> new LongAdder()).increment();
+        boolean exceedsKindsMax = !countsByKind.containsKey(name) && countsByKind.size() >= KINDS_MAX;
+        countsByKind
+                .computeIfAbsent(exceedsKindsMax ? "others" : name, key -> new LongAdder())
+                .increment();
     }
 
     /// Counts a value or the settings of a module type.
@@ -35,16 +37,16 @@ final class SkippedData {
 
     /// Whether later commands with this name must be skipped, too. BF.ADD would create a filter that lacks the items of
     /// the skipped one. A source has only one format of filters, so none was copied.
-    boolean affects(String command) {
+    boolean mustSkipCommand(String command) {
         return hasBloomFilters && command.startsWith("bf.");
     }
 
     boolean isEmpty() {
-        return counts.isEmpty();
+        return countsByKind.isEmpty();
     }
 
     /// Number of entries that were left out, by kind.
-    Map<String, LongAdder> counts() {
-        return counts;
+    Map<String, LongAdder> countsByKind() {
+        return countsByKind;
     }
 }

@@ -19,42 +19,42 @@ public record SourceAddress(
         @Nullable String password,
         boolean isEncrypted,
         String masterName) {
-    private static final String PLAIN = "redis://";
-    private static final String ENCRYPTED = "rediss://";
-    private static final int PORT = 6379;
+    private static final String PLAIN_SCHEME = "redis://";
+    private static final String TLS_SCHEME = "rediss://";
+    private static final int DEFAULT_PORT = 6379;
 
     /// Reads an address. Special characters in the user and the password must be escaped, such as `%40` for `@` (RFC
     /// 3986).
     ///
     /// @throws TypeConversionException which picocli reports as wrong usage
     public static SourceAddress parse(String text) {
-        boolean isEncrypted = text.startsWith(ENCRYPTED);
-        if (!isEncrypted && !text.startsWith(PLAIN)) {
+        boolean isEncrypted = text.startsWith(TLS_SCHEME);
+        if (!isEncrypted && !text.startsWith(PLAIN_SCHEME)) {
             throw new TypeConversionException("'" + text + "' does not begin with redis:// or rediss://");
         }
-        var rest = text.substring((isEncrypted ? ENCRYPTED : PLAIN).length());
+        var rest = text.substring((isEncrypted ? TLS_SCHEME : PLAIN_SCHEME).length());
         int slash = rest.indexOf('/', Math.max(0, rest.lastIndexOf('@')));
-        var name = slash < 0 ? "" : decoded(rest.substring(slash + 1));
+        var name = slash < 0 ? "" : percentDecode(rest.substring(slash + 1));
         rest = slash < 0 ? rest : rest.substring(0, slash);
         int at = rest.lastIndexOf('@');
         String user = null;
         String password = null;
         if (at >= 0) {
             int colon = rest.indexOf(':');
-            user = decoded(rest.substring(0, colon < 0 || colon > at ? at : colon));
-            password = colon < 0 || colon > at ? null : decoded(rest.substring(colon + 1, at));
+            user = percentDecode(rest.substring(0, colon < 0 || colon > at ? at : colon));
+            password = colon < 0 || colon > at ? null : percentDecode(rest.substring(colon + 1, at));
         }
         var host = rest.substring(at + 1);
         boolean hasPort = host.lastIndexOf(':') > host.lastIndexOf(']');
         return new SourceAddress(
-                AddressParser.parse(hasPort ? host : host + ":" + PORT),
+                AddressParser.parse(hasPort ? host : host + ":" + DEFAULT_PORT),
                 user == null || user.isEmpty() ? null : user,
                 password,
                 isEncrypted,
                 name);
     }
 
-    private static String decoded(String text) {
+    private static String percentDecode(String text) {
         try {
             return URLDecoder.decode(text.replace("+", "%2B"), UTF_8);
         } catch (IllegalArgumentException e) {

@@ -16,60 +16,60 @@ import org.jspecify.annotations.Nullable;
 
 /// Copies the data of one master of the source to the target: an RDB file, then the commands after it.
 final class SourceImport implements AutoCloseable {
-    private static final int CONNECTIONS = 4;
+    private static final int CONNECTION_COUNT = 4;
 
     private final SourceLink link;
     private final BitSet slots;
     private final TargetMasters target;
     private final Credentials credentials;
-    private final SkippedData leftOut;
-    private final AtomicLong keys;
-    private volatile long end = Long.MAX_VALUE;
-    private volatile @Nullable CommandReplay stream;
+    private final SkippedData skippedData;
+    private final AtomicLong sentKeyCount;
+    private volatile long endOffset = Long.MAX_VALUE;
+    private volatile @Nullable CommandReplay commandReplay;
 
     /// @param slots the slots of the master; its keys in other slots are ignored
-    /// @param keys counts the keys that were sent
+    /// @param sentKeyCount counts the keys that were sent
     SourceImport(
             SourceLink link,
             BitSet slots,
             TargetMasters target,
             Credentials credentials,
-            SkippedData leftOut,
-            AtomicLong keys) {
+            SkippedData skippedData,
+            AtomicLong sentKeyCount) {
         this.link = link;
         this.slots = slots;
         this.target = target;
         this.credentials = credentials;
-        this.leftOut = leftOut;
-        this.keys = keys;
+        this.skippedData = skippedData;
+        this.sentKeyCount = sentKeyCount;
     }
 
     /// Copies the present data.
     ///
     /// @return the RDB file with that data
-    Path copy(boolean isFollowed) {
+    Path copy(boolean followsWrites) {
         link.requestSnapshot();
         var file = link.receiveSnapshot();
-        if (isFollowed) {
-            link.follow();
+        if (followsWrites) {
+            link.startReceivingCommands();
         }
         try (var tasks = new Tasks<Boolean>()) {
-            for (int i = 0; i < CONNECTIONS; i++) {
+            for (int i = 0; i < CONNECTION_COUNT; i++) {
                 int part = i;
                 tasks.begin(() -> {
-                    load(file, part, isFollowed);
+                    sendSnapshotPart(file, part, followsWrites);
                     return true;
                 });
             }
-            tasks.await(() -> {});
+            tasks.awaitAll(() -> {});
         }
         return file;
     }
 
     /// Each connection reads the whole file and sends the keys of every fourth slot.
-    private void load(Path path, int part, boolean isFollowed) {
-        var connections = connect(isFollowed);
-        try (var sender = new KeySender(target, connections, keys);
+    private void sendSnapshotPart(Path path, int part, boolean followsWrites) {
+        var connections = connectToTarget(followsWrites);
+        try (var sender = new KeySender(target, connections, sentKeyCount);
                 var file = new RdbFile(path)) {
             file.read(new Part(sender, part));
             sender.flush();
@@ -79,43 +79,44 @@ final class SourceImport implements AutoCloseable {
         }
     }
 
-    private List<Pipeline> connect(boolean isFollowed) {
-        var connections = target.connect(credentials, this::refused);
-        if (isFollowed) {
-            ImportMode.enter(connections);
+    private List<Pipeline> connectToTarget(boolean followsWrites) {
+        var connections = target.connect(credentials, this::onTargetError);
+        if (followsWrites) {
+            ImportMode.markAsImportSource(connections);
         }
         return connections;
     }
 
-    /// Runs the later commands on the target until [#end()] is reached.
+    /// Runs the later commands on the target until [#endAtCurrentOffset()] is reached.
     ///
-    /// @param hadKeys whether the target had keys before the import
-    void follow(boolean hadKeys) {
-        var connections = connect(true);
-        try (var commands = new CommandReplay(link, new CommandSender(target, connections, slots, leftOut, hadKeys))) {
-            stream = commands;
-            commands.run(() -> end);
+    /// @param targetHadKeys whether the target had keys before the import
+    void replayCommands(boolean targetHadKeys) {
+        var connections = connectToTarget(true);
+        try (var commands =
+                new CommandReplay(link, new CommandSender(target, connections, slots, skippedData, targetHadKeys))) {
+            commandReplay = commands;
+            commands.run(() -> endOffset);
         } finally {
             connections.forEach(Pipeline::close);
         }
     }
 
-    /// Called when clients no longer write: [#follow(boolean)] then ends at the master's current offset.
-    void end() {
-        end = offset();
+    /// Called when clients no longer write: [#replayCommands(boolean)] then ends at the master's current offset.
+    void endAtCurrentOffset() {
+        endOffset = readSourceOffset();
     }
 
     /// How many bytes of commands the target has not run yet.
     long lagBytes() {
-        var commands = stream;
-        return Math.max(0, offset() - (commands == null ? link.begin() : commands.applied()));
+        var commands = commandReplay;
+        return Math.max(0, readSourceOffset() - (commands == null ? link.begin() : commands.appliedOffset()));
     }
 
-    private long offset() {
-        return link.offset();
+    private long readSourceOffset() {
+        return link.readMasterOffset();
     }
 
-    private void refused(String command, String error) {
+    private void onTargetError(String command, String error) {
         switch (error.split(" ", 2)[0]) {
             case "ASK",
                     "CLUSTERDOWN",
@@ -129,7 +130,7 @@ final class SourceImport implements AutoCloseable {
                     "TRYAGAIN" -> throw new OperatorException("the target refused " + command + ": " + error);
             default -> {
                 if (!error.equals("ERR Library not found")) { // another master of the source has already removed it
-                    leftOut.add(command + " commands that the target refused: " + error);
+                    skippedData.add(command + " commands that the target refused: " + error);
                 }
             }
         }
@@ -143,36 +144,36 @@ final class SourceImport implements AutoCloseable {
     /// Sends the keys of some of the slots. Part 0 also handles everything in the file that is not a key.
     private final class Part implements RdbFile.Visitor {
         private final KeySender sender;
-        private final int part;
+        private final int partIndex;
 
-        Part(KeySender sender, int part) {
+        Part(KeySender sender, int partIndex) {
             this.sender = sender;
-            this.part = part;
+            this.partIndex = partIndex;
         }
 
         @Override
-        public void library(byte[] text) {
-            if (part == 0) {
-                sender.library(text);
+        public void onLibrary(byte[] text) {
+            if (partIndex == 0) {
+                sender.onLibrary(text);
             }
         }
 
         @Override
-        public void entry(RdbFile.Entry entry) {
-            if (entry.slot() % CONNECTIONS != part || !slots.get(entry.slot())) {
+        public void onEntry(RdbFile.Entry entry) {
+            if (entry.slot() % CONNECTION_COUNT != partIndex || !slots.get(entry.slot())) {
                 return;
             }
             if (target.isCluster() && entry.database() != 0) {
-                leftOut.add("keys in database " + entry.database() + ", which a cluster does not have");
+                skippedData.add("keys in database " + entry.database() + ", which a cluster does not have");
             } else {
-                sender.entry(entry);
+                sender.onEntry(entry);
             }
         }
 
         @Override
         public boolean skipsModuleData(String type) {
-            if (part == 0) {
-                leftOut.addModuleData(type);
+            if (partIndex == 0) {
+                skippedData.addModuleData(type);
             }
             return true;
         }

@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 /// A connection to a master of the source, on which this tool acts as a replica: it receives an RDB file, then all
 /// later commands.
 ///
-/// After [#follow()], a separate thread receives the commands and stores them in [#commands()]. If the connection
-/// fails, it is opened again, and the commands continue at the same offset.
+/// After [#startReceivingCommands()], a separate thread receives the commands and stores them in [#commandSpool()]. If
+/// the connection fails, it is opened again, and the commands continue at the same offset.
 final class SourceLink implements AutoCloseable {
     /// Longer than the 10 seconds after which masters send a PING (`repl-ping-replica-period`).
-    private static final int SILENCE_MS_MAX = 60_000;
+    private static final int READ_TIMEOUT_MS = 60_000;
 
     private static final Duration ACKNOWLEDGE_PERIOD = Duration.ofSeconds(1);
     private static final Duration RECONNECT_PERIOD = Duration.ofSeconds(1);
     private static final int RECONNECTS_MAX = 30;
-    private static final int PART_BYTES = 64 << 10;
+    private static final int BUFFER_BYTES = 64 << 10;
 
     /// The version that this tool announces. Valkey sends hash fields with an expiry time only to replicas that are new
     /// enough.
@@ -36,41 +36,41 @@ final class SourceLink implements AutoCloseable {
 
     private final HostAndPort master;
     private final Credentials credentials;
-    private final Path snapshot;
-    private final StreamSpool commands;
-    private final Thread receiving;
-    private final Thread acknowledging;
+    private final Path snapshotFile;
+    private final StreamSpool commandSpool;
+    private final Thread receiveThread;
+    private final Thread acknowledgeThread;
 
     private volatile @Nullable ServerConnection client;
 
     /// The connection once the master has accepted PSYNC.
-    private volatile @Nullable RespClient stream;
+    private volatile @Nullable RespClient replicationStream;
 
     private volatile @Nullable OperatorException failure;
     private volatile boolean isClosed;
-    private volatile long applied;
+    private volatile long appliedOffset;
 
     // Used only by the thread that receives.
     private InputStream in = InputStream.nullInputStream();
-    private String history = "?";
-    private boolean isHistoryLost;
+    private String replicationId = "?";
+    private boolean isBacklogLost;
     private boolean wantsOffsetEarly;
-    private long begin;
+    private long snapshotOffset;
 
     /// @param directory the directory for the received data; may be removed after [#close()]
     SourceLink(HostAndPort master, Credentials credentials, Path directory) {
         this.master = master;
         this.credentials = credentials;
-        this.snapshot = directory.resolve("snapshot.rdb");
-        this.commands = new StreamSpool(directory);
-        this.receiving = Thread.ofPlatform()
+        this.snapshotFile = directory.resolve("snapshot.rdb");
+        this.commandSpool = new StreamSpool(directory);
+        this.receiveThread = Thread.ofPlatform()
                 .daemon()
                 .name("commands of " + master.displayText())
                 .unstarted(this::receiveCommands);
-        this.acknowledging = Thread.ofPlatform()
+        this.acknowledgeThread = Thread.ofPlatform()
                 .daemon()
                 .name("replica of " + master.displayText())
-                .unstarted(this::acknowledge);
+                .unstarted(this::acknowledgeLoop);
     }
 
     HostAndPort master() {
@@ -78,19 +78,19 @@ final class SourceLink implements AutoCloseable {
     }
 
     /// The commands after the snapshot.
-    StreamSpool commands() {
-        return commands;
+    StreamSpool commandSpool() {
+        return commandSpool;
     }
 
-    /// The master's offset at the moment of the snapshot, at which [#commands()] begin.
+    /// The master's offset at the moment of the snapshot, at which [#commandSpool()] begin.
     long begin() {
-        return begin;
+        return snapshotOffset;
     }
 
     /// Asks the master for its current replication offset, over a separate connection.
-    long offset() {
+    long readMasterOffset() {
         try (var asked = new ServerConnection(master, credentials)) {
-            var offset = Sources.info(asked, "replication", "master_repl_offset");
+            var offset = Sources.readInfoField(asked, "replication", "master_repl_offset");
             if (offset == null || !offset.matches("[0-9]{1,18}")) {
                 throw new OperatorException(master.displayText() + " does not tell its replication offset");
             }
@@ -101,15 +101,15 @@ final class SourceLink implements AutoCloseable {
     /// Asks for an RDB file. It contains at least the data of the moment at which this method returns.
     void requestSnapshot() {
         try {
-            synchronize(-1);
+            connectAndPsync(-1);
         } catch (IOException e) {
-            throw failed(e);
+            throw toOperatorException(e);
         }
     }
 
     /// Like [#requestSnapshot()], but returns before a Redpoll node has written the file. In exchange, the transfer
     /// fails if a database is emptied meanwhile.
-    void beginSnapshot() {
+    void requestSnapshotEarly() {
         wantsOffsetEarly = true;
         requestSnapshot();
     }
@@ -119,19 +119,19 @@ final class SourceLink implements AutoCloseable {
     /// @return the file
     Path receiveSnapshot() {
         try {
-            try (var out = new BufferedOutputStream(Files.newOutputStream(snapshot), PART_BYTES)) {
+            try (var out = new BufferedOutputStream(Files.newOutputStream(snapshotFile), BUFFER_BYTES)) {
                 SnapshotTransfer.copy(in, out);
             }
-            return snapshot;
+            return snapshotFile;
         } catch (IOException e) {
-            throw failed(e);
+            throw toOperatorException(e);
         }
     }
 
     /// Begins to receive commands.
-    void follow() {
-        receiving.start();
-        acknowledging.start();
+    void startReceivingCommands() {
+        receiveThread.start();
+        acknowledgeThread.start();
     }
 
     /// @throws OperatorException if no more commands can be received
@@ -143,18 +143,18 @@ final class SourceLink implements AutoCloseable {
     }
 
     private void receiveCommands() {
-        var part = new byte[PART_BYTES];
+        var part = new byte[BUFFER_BYTES];
         try {
             while (!isClosed) {
                 int read = read(part);
                 if (read < 0) {
                     reconnect();
                 } else {
-                    commands.write(part, read);
+                    commandSpool.write(part, read);
                 }
             }
         } catch (IOException | RuntimeException e) {
-            failure = failed(e);
+            failure = toOperatorException(e);
         }
     }
 
@@ -171,10 +171,10 @@ final class SourceLink implements AutoCloseable {
     private void reconnect() throws IOException {
         for (int attempt = 1; !isClosed; attempt++) {
             try {
-                synchronize(begin + commands.written() + 1);
+                connectAndPsync(snapshotOffset + commandSpool.writtenBytes() + 1);
                 return;
             } catch (IOException | OperatorException e) {
-                if (isHistoryLost || attempt == RECONNECTS_MAX) {
+                if (isBacklogLost || attempt == RECONNECTS_MAX) {
                     throw e;
                 }
                 Pause.of(RECONNECT_PERIOD);
@@ -182,50 +182,50 @@ final class SourceLink implements AutoCloseable {
         }
     }
 
-    /// @param from position of the first missing byte; −1 to get an RDB file first
-    private void synchronize(long from) throws IOException {
+    /// @param fromOffset position of the first missing byte; −1 to get an RDB file first
+    private void connectAndPsync(long fromOffset) throws IOException {
         closeClient();
-        var made = new ServerConnection(master, credentials);
-        client = made;
-        var agreed = made.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
+        var connection = new ServerConnection(master, credentials);
+        client = connection;
+        var agreed = connection.call(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
         if (!"OK".equals(agreed)) {
             throw new IOException("REPLCONF was refused: " + agreed);
         }
         if (wantsOffsetEarly) {
-            made.call(List.of("REPLCONF", "capa", "early-offset"));
+            connection.call(List.of("REPLCONF", "capa", "early-offset"));
         }
-        made.call(List.of("REPLCONF", "version", VALKEY_VERSION)); // Redis refuses this option
-        var open = made.handOver(List.of("PSYNC", history, Long.toString(from)));
-        open.setTimeoutMs(SILENCE_MS_MAX);
+        connection.call(List.of("REPLCONF", "version", VALKEY_VERSION)); // Redis refuses this option
+        var open = connection.sendForStreaming(List.of("PSYNC", replicationId, Long.toString(fromOffset)));
+        open.setTimeoutMs(READ_TIMEOUT_MS);
         in = open.in();
         var reply = SnapshotTransfer.readNonEmptyLine(in);
         var words = reply.split(" ", -1);
         if (words[0].equals("+FULLRESYNC")) {
-            isHistoryLost = from >= 0;
-            if (isHistoryLost) {
+            isBacklogLost = fromOffset >= 0;
+            if (isBacklogLost) {
                 throw new IOException("it no longer has the commands that were missed");
             }
             if (words.length < 3 || !words[2].matches("[0-9]{1,18}")) {
                 throw new IOException("it does not speak the replication protocol: " + reply);
             }
-            history = words[1];
-            begin = Long.parseLong(words[2]);
-            applied = begin;
-        } else if (words[0].equals("+CONTINUE") && from >= 0) {
-            history = words.length > 1 ? words[1] : history;
+            replicationId = words[1];
+            snapshotOffset = Long.parseLong(words[2]);
+            appliedOffset = snapshotOffset;
+        } else if (words[0].equals("+CONTINUE") && fromOffset >= 0) {
+            replicationId = words.length > 1 ? words[1] : replicationId;
         } else {
             throw new IOException("PSYNC was refused: " + reply);
         }
-        stream = open;
+        replicationStream = open;
     }
 
     /// Acknowledges commands up to an offset. The source shows it in INFO, and uses it for WAIT.
-    void applied(long offset) {
-        applied = offset;
+    void setAppliedOffset(long offset) {
+        appliedOffset = offset;
     }
 
     /// Sends acknowledgements, because a master disconnects replicas that send none.
-    private void acknowledge() {
+    private void acknowledgeLoop() {
         while (!isClosed) {
             acknowledgeNow();
             try {
@@ -237,17 +237,17 @@ final class SourceLink implements AutoCloseable {
     }
 
     synchronized void acknowledgeNow() {
-        var open = stream;
+        var open = replicationStream;
         try {
             if (open != null) {
-                open.send("REPLCONF", "ACK", Long.toString(applied));
+                open.send("REPLCONF", "ACK", Long.toString(appliedOffset));
             }
         } catch (IOException e) {
             // Ignored: the thread that receives commands gets the same error and reconnects.
         }
     }
 
-    private OperatorException failed(Exception e) {
+    private OperatorException toOperatorException(Exception e) {
         return e instanceof OperatorException known
                 ? known
                 : new OperatorException("cannot replicate from " + master.displayText() + ": " + e.getMessage());
@@ -263,14 +263,14 @@ final class SourceLink implements AutoCloseable {
     @Override
     public void close() {
         isClosed = true;
-        acknowledging.interrupt();
-        receiving.interrupt();
+        acknowledgeThread.interrupt();
+        receiveThread.interrupt();
         closeClient();
         try {
-            receiving.join(); // this thread writes files
-            commands.close();
+            receiveThread.join(); // this thread writes files
+            commandSpool.close();
         } catch (IOException e) {
-            throw failed(e);
+            throw toOperatorException(e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
         }

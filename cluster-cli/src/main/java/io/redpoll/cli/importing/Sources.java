@@ -26,14 +26,14 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
     /// Finds the masters by asking the server that `--from` names.
     static Sources of(SourceAddress source, Credentials credentials) {
         try (var asked = connect(source, credentials)) {
-            var mode = info(asked, "server", "redis_mode");
+            var mode = readInfoField(asked, "server", "redis_mode");
             if (mode == null) {
-                mode = info(asked, "server", "server_mode"); // Valkey
+                mode = readInfoField(asked, "server", "server_mode"); // Valkey
             }
             return switch (mode == null ? "" : mode) {
-                case "sentinel" -> only(monitoredMaster(asked, source));
+                case "sentinel" -> ofSingleMaster(monitoredMaster(asked, source));
                 case "cluster" -> cluster(asked, credentials);
-                default -> only(master(asked));
+                default -> ofSingleMaster(masterAddressOf(asked));
             };
         }
     }
@@ -63,16 +63,16 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
         }
     }
 
-    private static Sources only(HostAndPort master) {
+    private static Sources ofSingleMaster(HostAndPort master) {
         var all = new BitSet(HashSlot.COUNT);
         all.set(0, HashSlot.COUNT);
         return new Sources(Map.of(master, all), false);
     }
 
     /// The address of the asked server or, if it is a replica, of its master, so that the latest writes are not missed.
-    private static HostAndPort master(ServerConnection asked) {
-        var host = info(asked, "replication", "master_host");
-        var port = info(asked, "replication", "master_port");
+    private static HostAndPort masterAddressOf(ServerConnection asked) {
+        var host = readInfoField(asked, "replication", "master_host");
+        var port = readInfoField(asked, "replication", "master_port");
         return host == null || port == null ? asked.address() : AddressParser.parse(host + ":" + port);
     }
 
@@ -106,7 +106,7 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
     }
 
     /// A line of INFO; null if the server has no such line.
-    static @Nullable String info(ServerConnection asked, String section, String name) {
+    static @Nullable String readInfoField(ServerConnection asked, String section, String name) {
         return String.valueOf(asked.call(List.of("INFO", section)))
                 .lines()
                 .filter(line -> line.startsWith(name + ":"))

@@ -17,12 +17,12 @@ final class StreamSpool implements AutoCloseable {
 
     private final Path directory;
     private final int fileBytes;
-    private final Object change = new Object();
-    private volatile long written;
-    private volatile long read;
+    private final Object changeMonitor = new Object();
+    private volatile long writtenBytes;
+    private volatile long readBytes;
     private volatile boolean isClosed;
-    private @Nullable FileChannel writing;
-    private @Nullable FileChannel reading;
+    private @Nullable FileChannel writeChannel;
+    private @Nullable FileChannel readChannel;
 
     StreamSpool(Path directory) {
         this(directory, FILE_BYTES);
@@ -34,28 +34,28 @@ final class StreamSpool implements AutoCloseable {
     }
 
     /// Number of bytes that were written so far.
-    long written() {
-        return written;
+    long writtenBytes() {
+        return writtenBytes;
     }
 
     void write(byte[] bytes, int length) throws IOException {
         for (int at = 0; at < length; ) {
-            int place = (int) (written % fileBytes);
-            var file = writing;
+            int place = (int) (writtenBytes % fileBytes);
+            var file = writeChannel;
             if (place == 0 || file == null) {
                 close(file);
-                file = FileChannel.open(file(written), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
-                writing = file;
+                file = FileChannel.open(fileAt(writtenBytes), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+                writeChannel = file;
             }
             int part = Math.min(length - at, fileBytes - place);
             for (var rest = ByteBuffer.wrap(bytes, at, part); rest.hasRemaining(); ) {
                 file.write(rest);
             }
             at += part;
-            long end = written + part;
-            written = end;
-            synchronized (change) {
-                change.notifyAll();
+            long end = writtenBytes + part;
+            writtenBytes = end;
+            synchronized (changeMonitor) {
+                changeMonitor.notifyAll();
             }
         }
     }
@@ -64,37 +64,37 @@ final class StreamSpool implements AutoCloseable {
     ///
     /// @return number of bytes; 0 if there are none yet
     int read(ByteBuffer into, long timeoutMs) throws IOException {
-        await(timeoutMs);
-        int place = (int) (read % fileBytes);
-        long length = Math.min(Math.min(written - read, into.remaining()), fileBytes - place);
+        awaitBytes(timeoutMs);
+        int place = (int) (readBytes % fileBytes);
+        long length = Math.min(Math.min(writtenBytes - readBytes, into.remaining()), fileBytes - place);
         if (length == 0) {
             return 0;
         }
-        var file = reading;
+        var file = readChannel;
         if (place == 0 || file == null) {
-            file = FileChannel.open(file(read), StandardOpenOption.READ);
-            reading = file;
+            file = FileChannel.open(fileAt(readBytes), StandardOpenOption.READ);
+            readChannel = file;
         }
         int count = file.read(into.slice(into.position(), (int) length), place);
         into.position(into.position() + count);
         if (place + count == fileBytes) {
             close(file);
-            reading = null;
-            Files.delete(file(read));
+            readChannel = null;
+            Files.delete(fileAt(readBytes));
         }
-        long end = read + count;
-        read = end;
+        long end = readBytes + count;
+        readBytes = end;
         return count;
     }
 
     /// Returns when there are bytes to read, or after the timeout.
-    private void await(long timeoutMs) throws IOException {
+    private void awaitBytes(long timeoutMs) throws IOException {
         long beganNs = System.nanoTime();
-        synchronized (change) {
+        synchronized (changeMonitor) {
             try {
                 long leftMs = timeoutMs;
-                while (written == read && !isClosed && leftMs > 0) {
-                    change.wait(leftMs);
+                while (writtenBytes == readBytes && !isClosed && leftMs > 0) {
+                    changeMonitor.wait(leftMs);
                     leftMs = timeoutMs - (System.nanoTime() - beganNs) / 1_000_000;
                 }
             } catch (InterruptedException e) {
@@ -104,7 +104,7 @@ final class StreamSpool implements AutoCloseable {
         }
     }
 
-    private Path file(long position) {
+    private Path fileAt(long position) {
         return directory.resolve("commands-" + position / fileBytes);
     }
 
@@ -118,10 +118,10 @@ final class StreamSpool implements AutoCloseable {
     @Override
     public void close() throws IOException {
         isClosed = true;
-        synchronized (change) {
-            change.notifyAll();
+        synchronized (changeMonitor) {
+            changeMonitor.notifyAll();
         }
-        close(writing);
-        close(reading);
+        close(writeChannel);
+        close(readChannel);
     }
 }

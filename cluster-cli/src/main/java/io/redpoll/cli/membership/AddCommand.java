@@ -48,13 +48,13 @@ public final class AddCommand implements Callable<Integer> {
             paramLabel = "HOST:PORT",
             description = "A node of the cluster, if the new one knows no sentinels (default: "
                     + ClusterOptions.DEFAULT_NODE + ").")
-    private @Nullable HostAndPort to;
+    private @Nullable HostAndPort clusterSeed;
 
     @Option(names = "--dry-run", description = "Check the node, show the plan and change nothing.")
     private boolean isDryRun;
 
     @Mixin
-    private ClusterReadyWaiter serving = new ClusterReadyWaiter();
+    private ClusterReadyWaiter readyWaiter = new ClusterReadyWaiter();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -80,19 +80,20 @@ public final class AddCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            boolean knowsSentinels = new NewNodes(options.credentials(), channels).knowSentinels(List.of(address));
-            var sentinels = options.sentinels(knowsSentinels ? address : to, channels);
+            boolean knowsSentinels =
+                    new NewNodes(options.credentials(), channels).haveConfiguredSentinels(List.of(address));
+            var sentinels = options.findSentinels(knowsSentinels ? address : clusterSeed, channels);
             var master = replicaOf == null
                     ? null
-                    : sentinels.view().requireShardOf(replicaOf).getMaster();
+                    : sentinels.mapOnlyView().requireShardOf(replicaOf).getMaster();
             var membership = new Membership(options.credentials(), channels, sentinels);
             if (isDryRun) {
-                var view = sentinels.view();
-                showPlan(view, membership.identify(view, address, master).getId(), master);
+                var view = sentinels.mapOnlyView();
+                showPlan(view, membership.identifyNewNode(view, address, master).getId(), master);
                 return 0;
             }
-            var id = membership.add(address, master, serving);
-            done(sentinels.view(), id);
+            var id = membership.addNode(address, master, readyWaiter);
+            printResult(sentinels.mapOnlyView(), id);
             return 0;
         }
     }
@@ -101,10 +102,10 @@ public final class AddCommand implements Callable<Integer> {
         if (options.isJson()) {
             Json.print(terminal, Json.object().put("id", id).put("role", master == null ? "master" : "replica"));
         } else if (master == null) {
-            terminal.line(
+            terminal.printLine(
                     address.displayText() + " becomes the master of a new shard. It has no slots until you rebalance.");
         } else {
-            terminal.line("%s becomes a replica of %s in %s, and copies its data."
+            terminal.printLine("%s becomes a replica of %s in %s, and copies its data."
                     .formatted(
                             address.displayText(),
                             view.address(master).displayText(),
@@ -112,7 +113,7 @@ public final class AddCommand implements Callable<Integer> {
         }
     }
 
-    private void done(ClusterView view, String id) {
+    private void printResult(ClusterView view, String id) {
         var shard = view.shardOf(id);
         var name = shard == null ? "" : shard.getName();
         boolean isMaster = view.isMaster(id);
@@ -122,7 +123,7 @@ public final class AddCommand implements Callable<Integer> {
                     terminal,
                     Json.object().put("id", id).put("shard", name).put("role", isMaster ? "master" : "replica"));
         } else {
-            terminal.line("%s %s is %s"
+            terminal.printLine("%s %s is %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
                             address.displayText(),

@@ -34,7 +34,7 @@ import picocli.CommandLine.Mixin;
         },
         footer = {"", "Example:", "  cluster-cli adopt 10.0.0.7:6379 --yes"})
 public final class AdoptCommand implements Callable<Integer> {
-    private static final long STATUS_SECONDS = 10;
+    private static final long STATUS_TIMEOUT_SECONDS = 10;
 
     private final Terminal terminal;
 
@@ -55,14 +55,14 @@ public final class AdoptCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
             var node = ClusterOptions.nodeOrDefault(seed.address());
-            var sentinels = options.sentinels(node, channels);
-            if (sentinels.map().getNodesCount() > 0) {
+            var sentinels = options.findSentinels(node, channels);
+            if (sentinels.readMap().getNodesCount() > 0) {
                 throw new OperatorException("the sentinels have a cluster map: there is nothing to adopt");
             }
-            var newest = newest(node, channels);
-            terminal.line("The newest map has version %d, %d shards and %d nodes."
+            var newest = findNewestMap(node, channels);
+            terminal.printLine("The newest map has version %d, %d shards and %d nodes."
                     .formatted(newest.getVersion(), newest.getShardsCount(), newest.getNodesCount()));
-            if (!approval.isGiven(terminal, "Give it to the sentinels?")) {
+            if (!approval.confirm(terminal, "Give it to the sentinels?")) {
                 return 1;
             }
             var reply = sentinels.propose(Proposal.newBuilder()
@@ -71,26 +71,27 @@ public final class AdoptCommand implements Callable<Integer> {
             if (!reply.getAccepted()) {
                 throw new OperatorException("the sentinels refuse the map: " + reply.getReason());
             }
-            terminal.line(terminal.styled(Style.GOOD, "[OK]") + " the sentinels have the map; its version is now "
+            terminal.printLine(terminal.styled(Style.GOOD, "[OK]") + " the sentinels have the map; its version is now "
                     + reply.getMap().getVersion());
             return 0;
         }
     }
 
     /// The newest map of a node and of all nodes in its map.
-    private ClusterMap newest(HostAndPort node, RpcChannels channels) {
+    private ClusterMap findNewestMap(HostAndPort node, RpcChannels channels) {
         var maps = new ArrayList<ClusterMap>();
         try {
-            maps.add(ClusterView.await(ask(node, channels)).getMap());
+            maps.add(ClusterView.awaitStatus(requestStatusWithMap(node, channels))
+                    .getMap());
         } catch (StatusRuntimeException e) {
-            throw new OperatorException("node " + node.displayText() + " " + RpcChannels.failure(e));
+            throw new OperatorException("node " + node.displayText() + " " + RpcChannels.describeFailure(e));
         }
         var asked = maps.getFirst().getNodesList().stream()
-                .map(other -> ask(channels.address(other), channels))
+                .map(other -> requestStatusWithMap(channels.address(other), channels))
                 .toList();
         for (var answer : asked) {
             try {
-                maps.add(ClusterView.await(answer).getMap());
+                maps.add(ClusterView.awaitStatus(answer).getMap());
             } catch (StatusRuntimeException silent) {
                 // The other nodes may be enough.
             }
@@ -105,9 +106,9 @@ public final class AdoptCommand implements Callable<Integer> {
         return newest;
     }
 
-    private static ListenableFuture<StatusReply> ask(HostAndPort address, RpcChannels channels) {
-        return ShardGrpc.newFutureStub(channels.to(address))
-                .withDeadlineAfter(STATUS_SECONDS, TimeUnit.SECONDS)
+    private static ListenableFuture<StatusReply> requestStatusWithMap(HostAndPort address, RpcChannels channels) {
+        return ShardGrpc.newFutureStub(channels.toNode(address))
+                .withDeadlineAfter(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());
     }
 }

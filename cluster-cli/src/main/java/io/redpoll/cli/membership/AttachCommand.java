@@ -46,10 +46,10 @@ public final class AttachCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "HOST:PORT",
             description = "A node of the cluster (default: " + ClusterOptions.DEFAULT_NODE + ").")
-    private @Nullable HostAndPort to;
+    private @Nullable HostAndPort clusterSeed;
 
     @Mixin
-    private ClusterReadyWaiter serving = new ClusterReadyWaiter();
+    private ClusterReadyWaiter readyWaiter = new ClusterReadyWaiter();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -65,21 +65,21 @@ public final class AttachCommand implements Callable<Integer> {
             throw new OperatorException("name three sentinels or more: with fewer, none of them may fail");
         }
         try (var channels = new RpcChannels(options.credentials())) {
-            var sentinels = options.sentinels(to, channels);
-            var group = new SentinelGroup(channels, serving.begin());
-            var members = group.members(SentinelGroup.requireCluster(sentinels.map()));
+            var sentinels = options.findSentinels(clusterSeed, channels);
+            var group = new SentinelGroup(channels, readyWaiter.begin());
+            var members = group.readMembers(SentinelGroup.requireCluster(sentinels.readMap()));
             var report = new AttachmentReport(terminal, options);
 
-            var kept = List.copyOf(
-                    attach(wanted, members, group, sentinels::map, report).values());
-            group.awaitMembers(kept, sentinels::map);
-            report.progress("the former sentinels leave the group");
-            group.keep(kept);
-            group.awaitNodes(new Sentinels(kept, options.credentials(), channels).map());
+            var kept = List.copyOf(attachProcesses(wanted, members, group, sentinels::readMap, report)
+                    .values());
+            group.awaitMembers(kept, sentinels::readMap);
+            report.showProgress("the former sentinels leave the group");
+            group.keepOnlyMembers(kept);
+            group.awaitNodesHaveMap(new Sentinels(kept, options.credentials(), channels).readMap());
             members.stream()
                     .map(SentinelGroup::address)
                     .filter(member -> !kept.contains(member))
-                    .forEach(member -> report.row(member, "has left"));
+                    .forEach(member -> report.addResult(member, "has left"));
             report.print(kept, "The nodes remember them.");
             return 0;
         }
@@ -88,7 +88,7 @@ public final class AttachCommand implements Callable<Integer> {
     /// Adds those sentinel processes that are not members yet to the group.
     ///
     /// @return for each process, the address at which the other sentinels reach it
-    private static SequencedMap<HostAndPort, HostAndPort> attach(
+    private static SequencedMap<HostAndPort, HostAndPort> attachProcesses(
             List<HostAndPort> wanted,
             List<GroupPeer> members,
             SentinelGroup group,
@@ -97,10 +97,10 @@ public final class AttachCommand implements Callable<Integer> {
         var known = new LinkedHashMap<HostAndPort, HostAndPort>();
         var outside = new ArrayList<HostAndPort>();
         for (var sentinel : wanted) {
-            var reply = group.ask(sentinel);
+            var reply = group.askForGroup(sentinel);
             if (reply != null && members.contains(reply.getSelf())) {
                 known.put(sentinel, SentinelGroup.address(reply.getSelf()));
-                report.row(sentinel, "was in the group already");
+                report.addResult(sentinel, "was in the group already");
             } else {
                 outside.add(sentinel);
             }
@@ -110,23 +110,23 @@ public final class AttachCommand implements Callable<Integer> {
         // their former leader would send its log to the same address.
         var others = new ArrayList<>(members);
         for (var sentinel : outside) {
-            report.progress("sentinel " + sentinel.displayText() + " leaves its former group");
-            var reply = group.release(sentinel, members);
+            report.showProgress("sentinel " + sentinel.displayText() + " leaves its former group");
+            var reply = group.releaseFromGroup(sentinel, members);
             if (!reply.getRefusal().isEmpty()) {
                 throw new OperatorException(
                         "sentinel " + sentinel.displayText() + " cannot be attached: " + reply.getRefusal());
             }
             var address = SentinelGroup.address(reply.getSelf());
             known.put(sentinel, address);
-            others.add(SentinelGroup.peer(address));
+            others.add(SentinelGroup.toPeer(address));
         }
         for (var sentinel : outside) {
-            report.progress("sentinel " + sentinel.displayText() + " enters the group of the cluster");
-            group.enter(sentinel, others);
+            report.showProgress("sentinel " + sentinel.displayText() + " enters the group of the cluster");
+            group.enterGroup(sentinel, others);
             if (members.size() > 1) { // a group of one member must get two new members at once
                 group.awaitMembers(List.of(Objects.requireNonNull(known.get(sentinel))), map);
             }
-            report.row(sentinel, "has entered the group");
+            report.addResult(sentinel, "has entered the group");
         }
         return known;
     }
@@ -135,7 +135,7 @@ public final class AttachCommand implements Callable<Integer> {
         var ids = new ArrayList<String>();
         var peers = new ArrayList<GroupPeer>();
         for (var sentinel : outside) {
-            var reply = group.ask(sentinel);
+            var reply = group.askForGroup(sentinel);
             if (reply != null) {
                 ids.add(reply.getSelf().getId());
                 peers.addAll(reply.getPeersList());

@@ -14,19 +14,19 @@ import java.util.Map;
 final class AttachmentReport {
     private final Terminal terminal;
     private final ClusterOptions options;
-    private final Map<HostAndPort, String> rows = new LinkedHashMap<>();
+    private final Map<HostAndPort, String> resultBySentinel = new LinkedHashMap<>();
 
     AttachmentReport(Terminal terminal, ClusterOptions options) {
         this.terminal = terminal;
         this.options = options;
     }
 
-    void progress(String text) {
-        options.progress(terminal).accept(text);
+    void showProgress(String text) {
+        options.progressPrinter(terminal).accept(text);
     }
 
-    void row(HostAndPort sentinel, String result) {
-        rows.put(sentinel, result);
+    void addResult(HostAndPort sentinel, String result) {
+        resultBySentinel.put(sentinel, result);
     }
 
     /// @param sentinels the members of the group after the command
@@ -37,14 +37,14 @@ final class AttachmentReport {
             var now = json.putArray("sentinels");
             sentinels.forEach(sentinel -> now.add(sentinel.displayText()));
             var results = json.putObject("results");
-            rows.forEach((sentinel, result) -> results.put(sentinel.displayText(), result));
+            resultBySentinel.forEach((sentinel, result) -> results.put(sentinel.displayText(), result));
             Json.print(terminal, json);
             return;
         }
         var table = new TextTable("sentinel", "result");
-        rows.forEach(table::row);
+        resultBySentinel.forEach(table::addRow);
         table.print(terminal);
-        terminal.line("%s the cluster has %d sentinels. %s"
+        terminal.printLine("%s the cluster has %d sentinels. %s"
                 .formatted(terminal.styled(Style.GOOD, "[OK]"), sentinels.size(), hint));
     }
 }

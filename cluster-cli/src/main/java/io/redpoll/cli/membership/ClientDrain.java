@@ -21,21 +21,22 @@ final class ClientDrain {
     private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
 
     /// Some clients never update their slot map, so the wait ends after this many periods of [#QUIET_PERIOD].
-    private static final int PERIODS_MAX = 15;
+    private static final int WAIT_PERIODS_MAX = 15;
 
     private ClientDrain() {}
 
     /// @param wasMaster whether the node may have served slots until now. Otherwise, this method returns at once if the
     ///     node has never redirected a client
-    static void await(HostAndPort address, boolean wasMaster, Credentials credentials, Consumer<String> progress) {
-        var before = redirects(address, credentials);
+    static void awaitNoRedirects(
+            HostAndPort address, boolean wasMaster, Credentials credentials, Consumer<String> progress) {
+        var before = readRedirectCounts(address, credentials);
         if (before.isEmpty() && !wasMaster) {
             return;
         }
         progress.accept("Waiting until clients no longer use " + address.displayText());
-        for (int period = 0; period < PERIODS_MAX; period++) {
+        for (int period = 0; period < WAIT_PERIODS_MAX; period++) {
             Pause.of(QUIET_PERIOD);
-            var now = redirects(address, credentials);
+            var now = readRedirectCounts(address, credentials);
             if (now.isEmpty() || now.equals(before)) {
                 return;
             }
@@ -44,9 +45,9 @@ final class ClientDrain {
     }
 
     /// The node's counts of MOVED and ASK replies, as text; empty if there are none, or if the node cannot be asked.
-    private static List<String> redirects(HostAndPort address, Credentials credentials) {
+    private static List<String> readRedirectCounts(HostAndPort address, Credentials credentials) {
         try (var node = new ServerConnection(address, credentials)) {
-            var errors = Counters.info(node, "errorstats");
+            var errors = Counters.readInfo(node, "errorstats");
             return Stream.of("errorstat_MOVED", "errorstat_ASK")
                     .filter(errors::containsKey)
                     .map(errors::get)

@@ -43,7 +43,7 @@ public final class CreateCommand implements Callable<Integer> {
     private boolean isOnlyIfAbsent;
 
     @Mixin
-    private NewCluster creation = new NewCluster();
+    private NewCluster newCluster = new NewCluster();
 
     public CreateCommand(Terminal terminal) {
         this.terminal = terminal;
@@ -51,38 +51,38 @@ public final class CreateCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (var channels = new RpcChannels(creation.options().credentials())) {
+        try (var channels = new RpcChannels(newCluster.options().credentials())) {
             if (isOnlyIfAbsent) {
-                var existing = creation.options().mapIfAny(addresses.getFirst(), channels);
+                var existing = newCluster.options().readMapOrNull(addresses.getFirst(), channels);
                 if (existing != null) {
-                    report(existing, channels);
+                    printExistingCluster(existing, channels);
                     return 0;
                 }
             }
-            var view = creation.create(terminal, addresses, channels);
+            var view = newCluster.create(terminal, addresses, channels);
             if (view == null) {
                 return 1;
             }
-            done(view);
+            printResult(view);
             return 0;
         }
     }
 
-    private void report(ClusterMap existing, RpcChannels channels) {
-        if (creation.options().isJson()) {
+    private void printExistingCluster(ClusterMap existing, RpcChannels channels) {
+        if (newCluster.options().isJson()) {
             Json.print(terminal, ClusterJson.of(ClusterView.of(existing, channels)));
         } else {
-            terminal.line("%s there is a cluster already, of %d shards and %d nodes: nothing was changed"
+            terminal.printLine("%s there is a cluster already, of %d shards and %d nodes: nothing was changed"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"), existing.getShardsCount(), existing.getNodesCount()));
         }
     }
 
-    private void done(ClusterView view) {
-        if (creation.options().isJson()) {
+    private void printResult(ClusterView view) {
+        if (newCluster.options().isJson()) {
             Json.print(terminal, ClusterJson.of(view));
         } else {
-            terminal.line(terminal.styled(Style.GOOD, "[OK]") + " the cluster serves all 16384 slots; map version "
+            terminal.printLine(terminal.styled(Style.GOOD, "[OK]") + " the cluster serves all 16384 slots; map version "
                     + view.map().getVersion());
         }
     }

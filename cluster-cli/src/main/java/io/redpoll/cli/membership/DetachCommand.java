@@ -34,7 +34,7 @@ public final class DetachCommand implements Callable<Integer> {
     private SeedNode seed = new SeedNode();
 
     @Mixin
-    private ClusterReadyWaiter serving = new ClusterReadyWaiter();
+    private ClusterReadyWaiter readyWaiter = new ClusterReadyWaiter();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -46,26 +46,27 @@ public final class DetachCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var sentinels = options.sentinels(seed.address(), channels);
-            var group = new SentinelGroup(channels, serving.begin());
-            var map = SentinelGroup.requireCluster(sentinels.map());
-            var members = group.members(map);
+            var sentinels = options.findSentinels(seed.address(), channels);
+            var group = new SentinelGroup(channels, readyWaiter.begin());
+            var map = SentinelGroup.requireCluster(sentinels.readMap());
+            var members = group.readMembers(map);
             var report = new AttachmentReport(terminal, options);
 
             var newNodes = new NewNodes(options.credentials(), channels);
             var kept = new ArrayList<HostAndPort>();
-            for (var node : hosts(map)) {
-                report.progress("node " + HostAndPort.of(node).displayText() + " starts a sentinel");
-                var sentinel = newNodes.host(node, members);
+            for (var node : chooseSentinelHosts(map)) {
+                report.showProgress("node " + HostAndPort.of(node).displayText() + " starts a sentinel");
+                var sentinel = newNodes.startSentinelOn(node, members);
                 kept.add(sentinel);
-                group.awaitMembers(List.of(sentinel), sentinels::map);
-                report.row(sentinel, "runs inside node " + HostAndPort.of(node).displayText());
+                group.awaitMembers(List.of(sentinel), sentinels::readMap);
+                report.addResult(
+                        sentinel, "runs inside node " + HostAndPort.of(node).displayText());
             }
-            report.progress("the sentinel processes leave the group");
-            group.keep(kept);
-            var now = new Sentinels(kept, options.credentials(), channels).map();
-            group.awaitNodes(now);
-            release(members, kept, group, group.members(now), report);
+            report.showProgress("the sentinel processes leave the group");
+            group.keepOnlyMembers(kept);
+            var now = new Sentinels(kept, options.credentials(), channels).readMap();
+            group.awaitNodesHaveMap(now);
+            releaseFormerSentinels(members, kept, group, group.readMembers(now), report);
             report.print(kept, "Remove cluster-sentinels from the configuration of the nodes, if it is there.");
             return 0;
         }
@@ -73,7 +74,7 @@ public final class DetachCommand implements Callable<Integer> {
 
     /// The nodes that should run the sentinels. Only nodes that are up are chosen, and those that already run a
     /// sentinel come first.
-    private static List<NodeEntry> hosts(ClusterMap map) {
+    private static List<NodeEntry> chooseSentinelHosts(ClusterMap map) {
         var running = map.getSentinelsList().stream().map(SentinelEntry::getId).toList();
         var up = map.getNodesList().stream().filter(node -> !node.getFailing()).toList();
         return Stream.concat(
@@ -83,7 +84,7 @@ public final class DetachCommand implements Callable<Integer> {
                 .toList();
     }
 
-    private static void release(
+    private static void releaseFormerSentinels(
             List<GroupPeer> former,
             List<HostAndPort> kept,
             SentinelGroup group,
@@ -94,11 +95,11 @@ public final class DetachCommand implements Callable<Integer> {
             if (kept.contains(process)) {
                 continue;
             }
-            if (group.ask(process) == null) {
-                report.row(process, "does not answer: remove its directory before you start it again");
+            if (group.askForGroup(process) == null) {
+                report.addResult(process, "does not answer: remove its directory before you start it again");
             } else {
-                var refusal = group.release(process, members).getRefusal();
-                report.row(process, refusal.isEmpty() ? "has left: you can stop the process" : refusal);
+                var refusal = group.releaseFromGroup(process, members).getRefusal();
+                report.addResult(process, refusal.isEmpty() ? "has left: you can stop the process" : refusal);
             }
         }
     }

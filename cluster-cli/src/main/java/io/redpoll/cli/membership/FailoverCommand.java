@@ -61,14 +61,14 @@ public final class FailoverCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
             var seed = AddressParser.isAddress(node) ? AddressParser.parse(node) : null;
-            var sentinels = options.sentinels(seed, channels);
-            var before = new ClusterView(sentinels.map(), Map.of(), Map.of());
-            var chosen = before.find(node);
+            var sentinels = options.findSentinels(seed, channels);
+            var before = new ClusterView(sentinels.readMap(), Map.of(), Map.of());
+            var chosen = before.findNode(node);
             long begun = System.nanoTime();
             var reply = sentinels.handOver(HandOverRequest.newBuilder()
                     .setNodeId(chosen.getId())
                     .setGoal(
-                            before.isMaster(chosen.getId()) && !isForcedToBeMaster(chosen, channels)
+                            before.isMaster(chosen.getId()) && !needsForcedPromotion(chosen, channels)
                                     ? HandOverGoal.TO_GO
                                     : HandOverGoal.TO_LEAD)
                     .setForce(isForced)
@@ -83,9 +83,9 @@ public final class FailoverCommand implements Callable<Integer> {
                 Json.print(terminal, reply.getLoss().isEmpty() ? result : result.put("loss", reply.getLoss()));
             } else {
                 if (!reply.getLoss().isEmpty()) {
-                    terminal.line(terminal.styled(Style.BAD, "[WARNING]") + " " + reply.getLoss());
+                    terminal.printLine(terminal.styled(Style.BAD, "[WARNING]") + " " + reply.getLoss());
                 }
-                terminal.line("%s %s is the master now (%d ms)"
+                terminal.printLine("%s %s is the master now (%d ms)"
                         .formatted(terminal.styled(Style.GOOD, "[OK]"), master.displayText(), tookMs));
             }
             return 0;
@@ -93,13 +93,15 @@ public final class FailoverCommand implements Callable<Integer> {
     }
 
     /// Whether the map's master is running but has stepped down, and the sentinels cannot elect it.
-    private boolean isForcedToBeMaster(NodeEntry master, RpcChannels channels) {
+    private boolean needsForcedPromotion(NodeEntry master, RpcChannels channels) {
         if (!isForced) {
             return false;
         }
         try {
             var address = channels.address(master);
-            return ClusterView.await(ClusterView.status(address, channels)).getRole() != Role.MASTER;
+            return ClusterView.awaitStatus(ClusterView.requestStatus(address, channels))
+                            .getRole()
+                    != Role.MASTER;
         } catch (StatusRuntimeException down) {
             return false;
         }

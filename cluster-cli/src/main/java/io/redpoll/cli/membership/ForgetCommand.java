@@ -37,7 +37,7 @@ public final class ForgetCommand implements Callable<Integer> {
 
     @Option(names = "--down", required = true, description = "Forget the nodes that the sentinels consider down.")
     @SuppressWarnings("UnusedVariable") // so far, only nodes that are down can be removed
-    private boolean isDown;
+    private boolean forgetsDownNodes;
 
     @Mixin
     private SeedNode seed = new SeedNode();
@@ -55,46 +55,46 @@ public final class ForgetCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var sentinels = options.sentinels(seed.address(), channels);
-            var view = sentinels.view();
+            var sentinels = options.findSentinels(seed.address(), channels);
+            var view = sentinels.mapOnlyView();
             var needed = new ArrayList<NodeEntry>();
             var toForget = new ArrayList<NodeEntry>();
             for (var node : view.map().getNodesList()) {
                 if (node.getFailing()) {
-                    (isNeeded(view, node) ? needed : toForget).add(node);
+                    (mayHaveOnlyCopy(view, node) ? needed : toForget).add(node);
                 }
             }
             // Replicas must be removed before their master.
             toForget.sort(Comparator.comparing(node -> view.isMaster(node.getId())));
             if (!options.isJson()) {
-                show(view, needed, toForget);
+                showPlan(view, needed, toForget);
             }
-            if (!toForget.isEmpty() && !approval.isGiven(terminal, "Forget these nodes?")) {
+            if (!toForget.isEmpty() && !approval.confirm(terminal, "Forget these nodes?")) {
                 return 1;
             }
-            toForget.forEach(node -> sentinels.require(
+            toForget.forEach(node -> sentinels.proposeOrThrow(
                     Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(node.getId()))));
-            done(needed, toForget);
+            printResult(needed, toForget);
             return needed.isEmpty() ? 0 : 1;
         }
     }
 
     /// Whether the node may have the only copy of data: its shard has slots, and the master is down.
-    private static boolean isNeeded(ClusterView view, NodeEntry node) {
+    private static boolean mayHaveOnlyCopy(ClusterView view, NodeEntry node) {
         var shard = view.shardOf(node.getId());
         return shard != null
                 && shard.getSlotsCount() > 0
                 && view.node(shard.getMaster()).getFailing();
     }
 
-    private void show(ClusterView view, List<NodeEntry> needed, List<NodeEntry> toForget) {
+    private void showPlan(ClusterView view, List<NodeEntry> needed, List<NodeEntry> toForget) {
         if (needed.isEmpty() && toForget.isEmpty()) {
             return;
         }
         var table = new TextTable("down", "id", "shard", "what happens");
-        toForget.forEach(node -> table.row(
+        toForget.forEach(node -> table.addRow(
                 HostAndPort.of(node).displayText(), node.getId(), shardName(view.shardOf(node.getId())), "can go"));
-        needed.forEach(node -> table.row(
+        needed.forEach(node -> table.addRow(
                 HostAndPort.of(node).displayText(),
                 node.getId(),
                 shardName(view.shardOf(node.getId())),
@@ -106,7 +106,7 @@ public final class ForgetCommand implements Callable<Integer> {
         return shard == null ? "-" : shard.getName();
     }
 
-    private void done(List<NodeEntry> needed, List<NodeEntry> forgotten) {
+    private void printResult(List<NodeEntry> needed, List<NodeEntry> forgotten) {
         if (options.isJson()) {
             var result = Json.object();
             var gone = result.putArray("forgotten");
@@ -115,7 +115,7 @@ public final class ForgetCommand implements Callable<Integer> {
             needed.forEach(node -> left.add(HostAndPort.of(node).displayText()));
             Json.print(terminal, result);
         } else if (!forgotten.isEmpty()) {
-            terminal.line("%s forgotten: %s"
+            terminal.printLine("%s forgotten: %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
                             String.join(
@@ -124,7 +124,7 @@ public final class ForgetCommand implements Callable<Integer> {
                                             .map(node -> HostAndPort.of(node).displayText())
                                             .toList())));
         } else if (needed.isEmpty()) {
-            terminal.line(terminal.styled(Style.GOOD, "[OK]") + " no node is down");
+            terminal.printLine(terminal.styled(Style.GOOD, "[OK]") + " no node is down");
         }
     }
 }

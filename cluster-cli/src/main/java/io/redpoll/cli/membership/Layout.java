@@ -19,13 +19,13 @@ record Layout(List<Part> shards) {
     /// A shard of the new cluster.
     record Part(HostAndPort master, List<HostAndPort> replicas, SlotRange slots) {}
 
-    /// @param replicasEach the least number of replicas for each master; remaining nodes become additional replicas,
-    ///     beginning with the first master
-    static Layout of(List<HostAndPort> nodes, int replicasEach) {
-        int masters = nodes.size() / (replicasEach + 1);
+    /// @param replicasPerMaster the least number of replicas for each master; remaining nodes become additional
+    ///     replicas, beginning with the first master
+    static Layout of(List<HostAndPort> nodes, int replicasPerMaster) {
+        int masters = nodes.size() / (replicasPerMaster + 1);
         if (masters == 0) {
             throw new OperatorException("%d nodes are too few for a master with %d replicas: give at least %d"
-                    .formatted(nodes.size(), replicasEach, replicasEach + 1));
+                    .formatted(nodes.size(), replicasPerMaster, replicasPerMaster + 1));
         }
         var interleaved = interleavedByHost(nodes);
         var spare = new ArrayList<>(interleaved.subList(masters, interleaved.size()));
@@ -37,7 +37,7 @@ record Layout(List<Part> shards) {
         while (!spare.isEmpty()) {
             for (var shard : shards) {
                 if (!spare.isEmpty()) {
-                    shard.replicas.add(spare.remove(best(spare, shard)));
+                    shard.replicas.add(spare.remove(bestReplicaIndex(spare, shard)));
                 }
             }
         }
@@ -67,9 +67,9 @@ record Layout(List<Part> shards) {
         return interleaved;
     }
 
-    private static int best(List<HostAndPort> spare, Part shard) {
+    private static int bestReplicaIndex(List<HostAndPort> spare, Part shard) {
         for (int i = 0; i < spare.size(); i++) {
-            if (!hosts(shard).contains(spare.get(i).host())) {
+            if (!hostsOf(shard).contains(spare.get(i).host())) {
                 return i;
             }
         }
@@ -85,13 +85,13 @@ record Layout(List<Part> shards) {
             changed = false;
             for (var left : shards) {
                 for (var right : shards) {
-                    changed |= exchange(left, right);
+                    changed |= swapIfBetter(left, right);
                 }
             }
         }
     }
 
-    private static boolean exchange(Part left, Part right) {
+    private static boolean swapIfBetter(Part left, Part right) {
         for (int i = 0; i < left.replicas.size(); i++) {
             for (int j = 0; j < right.replicas.size(); j++) {
                 int before = colocatedReplicasOf(left) + colocatedReplicasOf(right);
@@ -110,11 +110,11 @@ record Layout(List<Part> shards) {
     }
 
     private static int colocatedReplicasOf(Part shard) {
-        var hosts = hosts(shard);
+        var hosts = hostsOf(shard);
         return hosts.size() - (int) hosts.stream().distinct().count();
     }
 
-    private static List<String> hosts(Part shard) {
+    private static List<String> hostsOf(Part shard) {
         var hosts = new ArrayList<String>();
         hosts.add(shard.master.host());
         shard.replicas.forEach(replica -> hosts.add(replica.host()));

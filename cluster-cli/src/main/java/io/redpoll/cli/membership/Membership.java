@@ -37,32 +37,34 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     ///
     /// @param master the node that it must follow; null to make it the master of a new shard
     /// @return its id
-    String add(HostAndPort address, @Nullable String master, ClusterReadyWaiter serving) {
+    String addNode(HostAndPort address, @Nullable String master, ClusterReadyWaiter readyWaiter) {
         var newNodes = new NewNodes(credentials, channels);
-        var before = new ClusterView(sentinels.map(), Map.of(), Map.of());
-        var node = identify(before, address, master);
+        var before = new ClusterView(sentinels.readMap(), Map.of(), Map.of());
+        var node = identifyNewNode(before, address, master);
         if (before.shardOf(node.getId()) == null) {
             if (master == null) {
                 copyFunctions(before, address);
             }
-            sentinels.require(Proposal.newBuilder().setMeet(AddNode.newBuilder().setNode(node)));
+            sentinels.proposeOrThrow(
+                    Proposal.newBuilder().setMeet(AddNode.newBuilder().setNode(node)));
         }
-        if (!newNodes.knowSentinels(List.of(address))) {
-            newNodes.introduce(sentinels.map().getNodes(0), List.of(node), ClusterMap.getDefaultInstance());
+        if (!newNodes.haveConfiguredSentinels(List.of(address))) {
+            newNodes.introduceToCluster(
+                    sentinels.readMap().getNodes(0), List.of(node), ClusterMap.getDefaultInstance());
         }
         if (master != null && !isInShardOf(before, node.getId(), master)) {
             requireEmpty(address, node.getId());
-            sentinels.require(Proposal.newBuilder()
+            sentinels.proposeOrThrow(Proposal.newBuilder()
                     .setReplicate(Replicate.newBuilder().setNodeId(node.getId()).setMasterId(master)));
         }
-        var deadline = serving.begin();
+        var deadline = readyWaiter.begin();
         while (true) {
-            var view = ClusterView.of(sentinels.map(), channels);
+            var view = ClusterView.of(sentinels.readMap(), channels);
             if (isInShardOf(view, node.getId(), master == null ? node.getId() : master)
                     && isServing(view, node.getId())) {
                 return node.getId();
             }
-            deadline.pause(
+            deadline.sleepOrThrow(
                     "%s is in the cluster, but does not %s yet: see its log. Run the same command again to continue"
                                     .formatted(
                                             address.displayText(),
@@ -73,8 +75,8 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
 
     /// Asks a node who it is.
     ///
-    /// @throws OperatorException if it cannot be [added][#add]
-    NodeEntry identify(ClusterView cluster, HostAndPort address, @Nullable String master) {
+    /// @throws OperatorException if it cannot be [added][#addNode]
+    NodeEntry identifyNewNode(ClusterView cluster, HostAndPort address, @Nullable String master) {
         return new NewNodes(credentials, channels).identify(address, id -> isAdded(cluster, id, master));
     }
 
@@ -88,12 +90,13 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
                 .orElseThrow(() -> new OperatorException("no master of the cluster is up"));
         try (var source = new ServerConnection(from, credentials);
                 var target = new ServerConnection(to, credentials)) {
-            var functions = source.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.words("FUNCTION", "DUMP")));
+            var functions = source.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.toArguments("FUNCTION", "DUMP")));
             if (!(functions instanceof byte[] all)) {
                 throw new OperatorException("cannot read the functions of " + from.displayText() + ": " + functions);
             }
             // REPLACE, because an interrupted attempt may have copied them already.
-            if (target.callBytes(FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.words("FUNCTION", "RESTORE", all, "REPLACE")))
+            if (target.callBytes(
+                            FUNCTIONS_TIMEOUT_MS, List.of(Pipeline.toArguments("FUNCTION", "RESTORE", all, "REPLACE")))
                     instanceof String refusal) {
                 throw new OperatorException(to.displayText() + " rejected the functions of the cluster: " + refusal);
             }
@@ -103,11 +106,11 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     /// Refuses a node that has keys. A master that has just given its slots away may still have copies of their keys,
     /// and could not follow another master with them.
     private void requireEmpty(HostAndPort address, String id) {
-        var status = ClusterView.of(sentinels.map(), channels).status(id);
+        var status = ClusterView.of(sentinels.readMap(), channels).status(id);
         if (status != null && status.getKeys() > 0) {
             throw new OperatorException(
                     "%s is not empty: it holds %s keys. If its slots have just moved away, it is about to delete them: try again"
-                            .formatted(address.displayText(), Terminal.figure(status.getKeys())));
+                            .formatted(address.displayText(), Terminal.formatNumber(status.getKeys())));
         }
     }
 
@@ -123,7 +126,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
 
     private static boolean isInShardOf(ClusterView view, String id, String other) {
         var shard = view.shardOf(id);
-        return shard != null && ClusterView.members(shard).contains(other);
+        return shard != null && ClusterView.memberIds(shard).contains(other);
     }
 
     private static boolean isServing(ClusterView view, String id) {
@@ -137,17 +140,18 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     /// @param progress shows what the command is waiting for
     /// @return the reason why the node still has its data; null if it has deleted the data
     @Nullable
-    String remove(ClusterView view, NodeEntry leaving, Consumer<String> progress) {
+    String removeNode(ClusterView view, NodeEntry leaving, Consumer<String> progress) {
         var shard = view.shardOf(leaving.getId());
         if (shard != null && shard.getReplicasCount() > 0 && view.isMaster(leaving.getId())) {
             handOver(leaving);
         }
         if (!leaving.getFailing()) {
-            ClientDrain.await(HostAndPort.of(leaving), view.isMaster(leaving.getId()), credentials, progress);
+            ClientDrain.awaitNoRedirects(
+                    HostAndPort.of(leaving), view.isMaster(leaving.getId()), credentials, progress);
         }
-        sentinels.require(
+        sentinels.proposeOrThrow(
                 Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(leaving.getId())));
-        return reset(leaving);
+        return resetNode(leaving);
     }
 
     private void handOver(NodeEntry master) {
@@ -161,9 +165,9 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     }
 
     /// Deletes the node's data, and waits until its sentinel is no longer needed. The node may be down.
-    private @Nullable String reset(NodeEntry leaving) {
+    private @Nullable String resetNode(NodeEntry leaving) {
         try (var resp = new ServerConnection(HostAndPort.of(leaving), credentials)) {
-            var reply = resp.callBytes(RESET_TIMEOUT_MS, List.of(Pipeline.words("CLUSTER", "RESET")));
+            var reply = resp.callBytes(RESET_TIMEOUT_MS, List.of(Pipeline.toArguments("CLUSTER", "RESET")));
             return reply instanceof String refusal ? refusal : null;
         } catch (OperatorException down) {
             return down.getMessage();

@@ -33,13 +33,13 @@ public final class NewCluster {
             names = {"--replicas", "--cluster-replicas"},
             paramLabel = "N",
             description = "Replicas of each master (default: ${DEFAULT-VALUE}).")
-    private int replicas = 0;
+    private int replicasPerMaster = 0;
 
     @Mixin
     private Approval approval = new Approval();
 
     @Mixin
-    private ClusterReadyWaiter serving = new ClusterReadyWaiter();
+    private ClusterReadyWaiter readyWaiter = new ClusterReadyWaiter();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -52,8 +52,8 @@ public final class NewCluster {
         return approval;
     }
 
-    public ClusterReadyWaiter serving() {
-        return serving;
+    public ClusterReadyWaiter readyWaiter() {
+        return readyWaiter;
     }
 
     /// Creates the cluster and waits until it is ready.
@@ -61,39 +61,42 @@ public final class NewCluster {
     /// @return null if the operator answered no
     @Nullable
     public ClusterView create(Terminal terminal, List<HostAndPort> addresses, RpcChannels channels) {
-        int timeoutSeconds = Math.max(NewNodes.JOIN_SECONDS, serving.timeoutSeconds());
+        int timeoutSeconds = Math.max(NewNodes.JOIN_TIMEOUT_SECONDS, readyWaiter.timeoutSeconds());
         var newNodes = new NewNodes(options.credentials(), channels, timeoutSeconds);
-        var nodes = candidates(addresses, newNodes);
-        boolean knowSentinels = newNodes.knowSentinels(addresses);
-        var layout = Layout.of(List.copyOf(nodes.keySet()), replicas);
+        var nodes = identifyNodes(addresses, newNodes);
+        boolean knowSentinels = newNodes.haveConfiguredSentinels(addresses);
+        var layout = Layout.of(List.copyOf(nodes.keySet()), replicasPerMaster);
         if (!options.isJson()) {
-            show(terminal, layout);
+            showLayout(terminal, layout);
         }
-        if (!approval.isGiven(terminal, "Create this cluster?")) {
+        if (!approval.confirm(terminal, "Create this cluster?")) {
             return null;
         }
         var first = nodes.firstEntry().getValue();
         var sentinels = knowSentinels
-                ? options.sentinels(addresses.getFirst(), channels)
+                ? options.findSentinels(addresses.getFirst(), channels)
                 : new Sentinels(List.of(newNodes.begin(first)), options.credentials(), channels);
         var reply = sentinels.propose(
-                Proposal.newBuilder().setCreate(creation(layout, nodes)).build(), timeoutSeconds);
+                Proposal.newBuilder()
+                        .setCreate(createClusterProposal(layout, nodes))
+                        .build(),
+                timeoutSeconds);
         if (!reply.getAccepted()) {
             throw new OperatorException("the sentinels refused: " + reply.getReason());
         }
         if (!knowSentinels) {
-            newNodes.introduce(first, nodes.values().stream().skip(1).toList(), reply.getMap());
+            newNodes.introduceToCluster(first, nodes.values().stream().skip(1).toList(), reply.getMap());
         }
-        return serving.await(sentinels::map, channels, options.progress(terminal));
+        return readyWaiter.awaitReady(sentinels::readMap, channels, options.progressPrinter(terminal));
     }
 
     /// Asks every node for its identity, and refuses nodes that cannot be part of a new cluster.
-    private static SequencedMap<HostAndPort, NodeEntry> candidates(List<HostAndPort> addresses, NewNodes newNodes) {
+    private static SequencedMap<HostAndPort, NodeEntry> identifyNodes(List<HostAndPort> addresses, NewNodes newNodes) {
         if (new HashSet<>(addresses).size() < addresses.size()) {
             throw new OperatorException("a node is named twice");
         }
         var nodes = new LinkedHashMap<HostAndPort, NodeEntry>();
-        var entries = Parallel.ask(addresses, newNodes::identify);
+        var entries = Parallel.askAll(addresses, newNodes::identify);
         for (int i = 0; i < addresses.size(); i++) {
             nodes.put(addresses.get(i), entries.get(i));
         }
@@ -103,30 +106,30 @@ public final class NewCluster {
         return nodes;
     }
 
-    private static void show(Terminal terminal, Layout layout) {
+    private static void showLayout(Terminal terminal, Layout layout) {
         var table = new TextTable("shard", "master", "slots", ">count", "replicas");
         for (int shard = 0; shard < layout.shards().size(); shard++) {
             var part = layout.shards().get(shard);
             var slots = List.of(part.slots());
-            table.row(
+            table.addRow(
                     "shard-" + (shard + 1),
                     part.master().displayText(),
                     SlotRanges.format(slots),
                     SlotRanges.countSlots(slots),
-                    joined(part.replicas()));
+                    joinAddresses(part.replicas()));
         }
         table.print(terminal);
         if (layout.colocatedReplicas() > 0) {
-            terminal.line(terminal.styled(Style.DOUBTFUL, "[WARN]")
+            terminal.printLine(terminal.styled(Style.DOUBTFUL, "[WARN]")
                     + " some replicas are on the host of their master: a failure of the host takes both");
         }
     }
 
-    private static String joined(List<HostAndPort> addresses) {
+    private static String joinAddresses(List<HostAndPort> addresses) {
         return String.join(" ", addresses.stream().map(HostAndPort::displayText).toList());
     }
 
-    private static CreateCluster creation(Layout layout, Map<HostAndPort, NodeEntry> nodes) {
+    private static CreateCluster createClusterProposal(Layout layout, Map<HostAndPort, NodeEntry> nodes) {
         var creation = CreateCluster.newBuilder();
         for (var part : layout.shards()) {
             var shard =

@@ -31,10 +31,10 @@ import java.util.function.Predicate;
 /// @param timeoutSeconds how long to wait for each reply of a node
 record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSeconds) {
     /// Enough time to elect a first sentinel.
-    static final int JOIN_SECONDS = 20;
+    static final int JOIN_TIMEOUT_SECONDS = 20;
 
     NewNodes(Credentials credentials, RpcChannels channels) {
-        this(credentials, channels, JOIN_SECONDS);
+        this(credentials, channels, JOIN_TIMEOUT_SECONDS);
     }
 
     /// Asks a node for its identity.
@@ -50,7 +50,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// have data
     /// @throws OperatorException if it cannot join a cluster
     NodeEntry identify(HostAndPort address, Predicate<String> isAdded) {
-        var status = status(address);
+        var status = readStatus(address);
         if (!status.getClusterEnabled()) {
             throw new OperatorException(
                     address.displayText() + " runs without a cluster: start it with --cluster-enabled yes");
@@ -62,7 +62,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
         }
         if (isNew && status.getKeys() > 0) {
             throw new OperatorException("%s is not empty: it holds %s keys"
-                    .formatted(address.displayText(), Terminal.figure(status.getKeys())));
+                    .formatted(address.displayText(), Terminal.formatNumber(status.getKeys())));
         }
         return NodeEntry.newBuilder()
                 .setId(status.getNodeId())
@@ -77,8 +77,8 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// Whether these nodes are configured with sentinels. Otherwise some of the nodes will run sentinels themselves.
     ///
     /// @throws OperatorException if only some of the nodes are configured with sentinels
-    boolean knowSentinels(List<HostAndPort> addresses) {
-        var without = addresses.stream().filter(this::knowsNoSentinels).toList();
+    boolean haveConfiguredSentinels(List<HostAndPort> addresses) {
+        var without = addresses.stream().filter(this::lacksConfiguredSentinels).toList();
         if (!without.isEmpty() && without.size() < addresses.size()) {
             throw new OperatorException(without.getFirst().displayText()
                     + " knows no sentinels, others do: start it with --cluster-sentinels HOST:PORT …");
@@ -86,18 +86,18 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
         return without.isEmpty();
     }
 
-    private boolean knowsNoSentinels(HostAndPort address) {
+    private boolean lacksConfiguredSentinels(HostAndPort address) {
         try (var resp =
                 new ServerConnection(address, credentials, (int) Math.min(Integer.MAX_VALUE, timeoutSeconds * 1000L))) {
-            return Sentinels.knownBy(resp).isEmpty();
+            return Sentinels.addressesConfiguredOn(resp).isEmpty();
         }
     }
 
-    private StatusReply status(HostAndPort address) {
+    private StatusReply readStatus(HostAndPort address) {
         try {
-            return ClusterView.await(ClusterView.status(address, channels, timeoutSeconds));
+            return ClusterView.awaitStatus(ClusterView.requestStatus(address, channels, timeoutSeconds));
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(address.displayText() + " " + RpcChannels.failure(e));
+            throw new OperatorException(address.displayText() + " " + RpcChannels.describeFailure(e));
         }
     }
 
@@ -105,61 +105,62 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     ///
     /// @return the address of that sentinel
     HostAndPort begin(NodeEntry first) {
-        channels.remember(List.of(first));
+        channels.rememberNodes(List.of(first));
         try {
-            var sentinel = joining(first)
+            var sentinel = joiningStub(first)
                     .begin(BeginRequest.newBuilder()
                             .setAskedHost(first.getHost())
                             .build());
             return new HostAndPort(sentinel.getHost(), sentinel.getPort());
         } catch (StatusRuntimeException e) {
             throw new OperatorException(
-                    HostAndPort.of(first).displayText() + " cannot run a sentinel: " + RpcChannels.reason(e));
+                    HostAndPort.of(first).displayText() + " cannot run a sentinel: " + RpcChannels.failureReason(e));
         }
     }
 
     /// Makes a node of a cluster run a sentinel that joins the group.
     ///
     /// @return the address of that sentinel
-    HostAndPort host(NodeEntry node, List<GroupPeer> group) {
+    HostAndPort startSentinelOn(NodeEntry node, List<GroupPeer> group) {
         var request = HostRequest.newBuilder().setAskedHost(node.getHost());
         group.forEach(peer -> request.addOthers(
                 SentinelEntry.newBuilder().setHost(peer.getHost()).setPort(peer.getPort())));
         try {
-            var sentinel = joining(node).host(request.build());
+            var sentinel = joiningStub(node).host(request.build());
             return new HostAndPort(sentinel.getHost(), sentinel.getPort());
         } catch (StatusRuntimeException e) {
             throw new OperatorException(
-                    HostAndPort.of(node).displayText() + " cannot run a sentinel: " + RpcChannels.reason(e));
+                    HostAndPort.of(node).displayText() + " cannot run a sentinel: " + RpcChannels.failureReason(e));
         }
     }
 
     /// Gives the address of a node of the cluster to other nodes, so that they join it.
     ///
     /// @param map the cluster map; if it lists a node, that node need not ask the sentinels to add it
-    void introduce(NodeEntry first, Collection<NodeEntry> others, ClusterMap map) {
+    void introduceToCluster(NodeEntry first, Collection<NodeEntry> others, ClusterMap map) {
         var request = JoinRequest.newBuilder()
                 .setHost(first.getHost())
                 .setPort(first.getPeerPort())
                 .setMap(map)
                 .build();
-        Parallel.ask(others, other -> join(other, request));
+        Parallel.askAll(others, other -> join(other, request));
     }
 
     private JoinReply join(NodeEntry node, JoinRequest request) {
         try {
-            var reply = joining(node).join(request);
+            var reply = joiningStub(node).join(request);
             if (!reply.getReason().isEmpty()) {
                 throw new OperatorException(HostAndPort.of(node).displayText() + " cannot join: " + reply.getReason());
             }
             return reply;
         } catch (StatusRuntimeException e) {
-            throw new OperatorException(HostAndPort.of(node).displayText() + " cannot join: " + RpcChannels.reason(e));
+            throw new OperatorException(
+                    HostAndPort.of(node).displayText() + " cannot join: " + RpcChannels.failureReason(e));
         }
     }
 
-    private JoiningBlockingStub joining(NodeEntry node) {
-        return JoiningGrpc.newBlockingStub(channels.to(channels.address(node)))
+    private JoiningBlockingStub joiningStub(NodeEntry node) {
+        return JoiningGrpc.newBlockingStub(channels.toNode(channels.address(node)))
                 .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS);
     }
 }

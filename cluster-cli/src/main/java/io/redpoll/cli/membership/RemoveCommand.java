@@ -50,9 +50,9 @@ public final class RemoveCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.cluster().credentials())) {
             var seed = AddressParser.isAddress(node) ? AddressParser.parse(node) : null;
-            var sentinels = options.cluster().sentinels(seed, channels);
-            var view = options.resume(terminal, sentinels);
-            var leaving = view.find(node);
+            var sentinels = options.cluster().findSentinels(seed, channels);
+            var view = options.finishPendingMoves(terminal, sentinels);
+            var leaving = view.findNode(node);
             var shard = view.shardOf(leaving.getId());
             boolean isLast = shard != null && shard.getReplicasCount() == 0;
             if (shard != null && isLast && shard.getSlotsCount() > 0) {
@@ -73,9 +73,9 @@ public final class RemoveCommand implements Callable<Integer> {
                 return 0;
             }
             var membership = new Membership(options.cluster().credentials(), channels, sentinels);
-            done(
+            printResult(
                     HostAndPort.of(leaving),
-                    membership.remove(view, leaving, options.cluster().progress(terminal)));
+                    membership.removeNode(view, leaving, options.cluster().progressPrinter(terminal)));
             return 0;
         }
     }
@@ -84,30 +84,30 @@ public final class RemoveCommand implements Callable<Integer> {
         var address = HostAndPort.of(leaving);
         var shard = view.shardOf(leaving.getId());
         if (shard != null && isLast) {
-            terminal.line("%s is the last node of %s, so the shard is removed."
+            terminal.printLine("%s is the last node of %s, so the shard is removed."
                     .formatted(address.displayText(), shard.getName()));
         } else if (shard != null && view.isMaster(leaving.getId())) {
-            terminal.line("%s hands %s over to a replica.".formatted(address.displayText(), shard.getName()));
+            terminal.printLine("%s hands %s over to a replica.".formatted(address.displayText(), shard.getName()));
         }
         if (shard != null && shard.getReplicasCount() == 1) {
-            terminal.line("%s %s will have no replica."
+            terminal.printLine("%s %s will have no replica."
                     .formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), shard.getName()));
         }
-        terminal.line(address.displayText() + " leaves the cluster and deletes its data.");
+        terminal.printLine(address.displayText() + " leaves the cluster and deletes its data.");
     }
 
-    private void done(HostAndPort address, @Nullable String notReset) {
+    private void printResult(HostAndPort address, @Nullable String resetError) {
         if (options.cluster().isJson()) {
             Json.print(
                     terminal,
-                    Json.object().put("removed", address.displayText()).put("reset", notReset == null));
+                    Json.object().put("removed", address.displayText()).put("reset", resetError == null));
             return;
         }
-        terminal.line(
+        terminal.printLine(
                 "%s %s has left the cluster".formatted(terminal.styled(Style.GOOD, "[OK]"), address.displayText()));
-        if (notReset != null) {
-            terminal.line(
-                    "%s it still has its data: %s".formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), notReset));
+        if (resetError != null) {
+            terminal.printLine(
+                    "%s it still has its data: %s".formatted(terminal.styled(Style.DOUBTFUL, "[WARN]"), resetError));
         }
     }
 }

@@ -28,14 +28,14 @@ public final class ReplaceCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Parameters(index = "0", paramLabel = "OLD", description = "HOST:PORT of a node, or the beginning of its ID.")
-    private String old = "";
+    private String oldNode = "";
 
     @Parameters(index = "1", paramLabel = "NEW", description = "HOST:PORT of an empty node.")
     @SuppressWarnings("NullAway.Init") // set by picocli
     private HostAndPort replacement;
 
     @Mixin
-    private ClusterReadyWaiter serving = new ClusterReadyWaiter();
+    private ClusterReadyWaiter readyWaiter = new ClusterReadyWaiter();
 
     @Mixin
     private ClusterOptions options = new ClusterOptions();
@@ -47,16 +47,17 @@ public final class ReplaceCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var sentinels = options.sentinels(AddressParser.isAddress(old) ? AddressParser.parse(old) : null, channels);
+            var sentinels = options.findSentinels(
+                    AddressParser.isAddress(oldNode) ? AddressParser.parse(oldNode) : null, channels);
             var membership = new Membership(options.credentials(), channels, sentinels);
-            var before = sentinels.view();
-            var shard = before.requireShardOf(old);
-            var leaving = before.find(old);
-            var id = membership.add(replacement, shard.getMaster(), serving);
+            var before = sentinels.mapOnlyView();
+            var shard = before.requireShardOf(oldNode);
+            var leaving = before.findNode(oldNode);
+            var id = membership.addNode(replacement, shard.getMaster(), readyWaiter);
             if (id.equals(leaving.getId())) {
-                throw new OperatorException(old + " and " + replacement.displayText() + " are the same node");
+                throw new OperatorException(oldNode + " and " + replacement.displayText() + " are the same node");
             }
-            var notReset = membership.remove(sentinels.view(), leaving, options.progress(terminal));
+            var resetError = membership.removeNode(sentinels.mapOnlyView(), leaving, options.progressPrinter(terminal));
             if (options.isJson()) {
                 Json.print(
                         terminal,
@@ -64,21 +65,21 @@ public final class ReplaceCommand implements Callable<Integer> {
                                 .put("id", id)
                                 .put("shard", shard.getName())
                                 .put("removed", HostAndPort.of(leaving).displayText())
-                                .put("reset", notReset == null));
+                                .put("reset", resetError == null));
                 return 0;
             }
-            terminal.line("%s %s is in %s in place of %s"
+            terminal.printLine("%s %s is in %s in place of %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
                             replacement.displayText(),
                             shard.getName(),
                             HostAndPort.of(leaving).displayText()));
-            if (notReset != null) {
-                terminal.line("%s %s still has its data: %s"
+            if (resetError != null) {
+                terminal.printLine("%s %s still has its data: %s"
                         .formatted(
                                 terminal.styled(Style.DOUBTFUL, "[WARN]"),
                                 HostAndPort.of(leaving).displayText(),
-                                notReset));
+                                resetError));
             }
             return 0;
         }

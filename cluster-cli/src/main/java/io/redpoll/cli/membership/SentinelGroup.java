@@ -29,10 +29,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Changes the members of the sentinels' Raft group. Each step can be repeated.
 record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline) {
-    private static final long ANSWER_SECONDS = 5;
+    private static final long READ_TIMEOUT_SECONDS = 5;
 
     /// The timeout for a change of the group, which may have to wait for an election.
-    private static final long CHANGE_SECONDS = 20;
+    private static final long CHANGE_TIMEOUT_SECONDS = 20;
 
     static HostAndPort address(GroupPeer peer) {
         return new HostAndPort(peer.getHost(), peer.getPort());
@@ -42,7 +42,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
         return new HostAndPort(sentinel.getHost(), sentinel.getPort());
     }
 
-    static GroupPeer peer(HostAndPort address) {
+    static GroupPeer toPeer(HostAndPort address) {
         return GroupPeer.newBuilder()
                 .setHost(address.host())
                 .setPort(address.port())
@@ -58,16 +58,16 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
 
     /// The members of the Raft group, as one of the sentinels in the map reports them. Retries until a sentinel that is
     /// itself a member answers.
-    List<GroupPeer> members(ClusterMap map) {
+    List<GroupPeer> readMembers(ClusterMap map) {
         while (true) {
             for (var sentinel : map.getSentinelsList()) {
-                var reply = ask(address(sentinel));
+                var reply = askForGroup(address(sentinel));
                 // A sentinel that was removed may still report the old members.
                 if (reply != null && reply.getPeersList().contains(reply.getSelf())) {
                     return reply.getPeersList();
                 }
             }
-            deadline.pause("no sentinel of the cluster reports the members of the group");
+            deadline.sleepOrThrow("no sentinel of the cluster reports the members of the group");
         }
     }
 
@@ -75,14 +75,15 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     ///
     /// @throws OperatorException if it refuses the login or the call
     @Nullable
-    GroupReply ask(HostAndPort sentinel) {
+    GroupReply askForGroup(HostAndPort sentinel) {
         try {
             return PeersGrpc.newBlockingStub(channels.toSentinel(sentinel))
-                    .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                    .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .group(GroupRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
             if (PeerErrors.isDenied(e)) {
-                throw new OperatorException("sentinel " + sentinel.displayText() + " " + RpcChannels.failure(e));
+                throw new OperatorException(
+                        "sentinel " + sentinel.displayText() + " " + RpcChannels.describeFailure(e));
             }
             return null;
         }
@@ -92,43 +93,44 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     ///
     /// @param members the members of the cluster's group
     /// @return the reply, with the address under which the others will reach it
-    ReleaseReply release(HostAndPort sentinel, List<GroupPeer> members) {
+    ReleaseReply releaseFromGroup(HostAndPort sentinel, List<GroupPeer> members) {
         while (true) {
             try {
                 return AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinel))
-                        .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .release(ReleaseRequest.newBuilder()
                                 .setAskedHost(sentinel.host())
                                 .addAllGroup(members)
                                 .build());
             } catch (StatusRuntimeException e) {
-                awaitStart(sentinel, e);
+                pauseIfStarting(sentinel, e);
             }
         }
     }
 
     /// Tells a sentinel that has left its former group (see `release`) the members of its new group.
-    void enter(HostAndPort sentinel, Collection<GroupPeer> others) {
+    void enterGroup(HostAndPort sentinel, Collection<GroupPeer> others) {
         while (true) {
             try {
                 var ignored = AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinel))
-                        .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .enter(EnterRequest.newBuilder().addAllOthers(others).build());
                 return;
             } catch (StatusRuntimeException e) {
-                awaitStart(sentinel, e);
+                pauseIfStarting(sentinel, e);
             }
         }
     }
 
     /// Waits before a retry if the failure may mean that the sentinel is still starting: it then answers no calls, or
     /// only some. Throws for any other failure.
-    private void awaitStart(HostAndPort sentinel, StatusRuntimeException failure) {
+    private void pauseIfStarting(HostAndPort sentinel, StatusRuntimeException failure) {
         if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE || PeerErrors.isDenied(failure)) {
             throw new OperatorException(
-                    "sentinel " + sentinel.displayText() + " refuses: " + RpcChannels.reason(failure));
+                    "sentinel " + sentinel.displayText() + " refuses: " + RpcChannels.failureReason(failure));
         }
-        deadline.pause("sentinel " + sentinel.displayText() + " still cannot be asked: " + RpcChannels.reason(failure));
+        deadline.sleepOrThrow(
+                "sentinel " + sentinel.displayText() + " still cannot be asked: " + RpcChannels.failureReason(failure));
     }
 
     /// Waits until all of these sentinels are in the group and in the cluster map.
@@ -142,7 +144,8 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
                 var listed = now.getSentinelsList().stream()
                         .map(SentinelGroup::address)
                         .toList();
-                var members = members(now).stream().map(SentinelGroup::address).toList();
+                var members =
+                        readMembers(now).stream().map(SentinelGroup::address).toList();
                 var missing = sentinels.stream()
                         .filter(sentinel -> !listed.contains(sentinel) || !members.contains(sentinel))
                         .toList();
@@ -154,44 +157,44 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
             } catch (OperatorException silent) {
                 reason = String.valueOf(silent.getMessage());
             }
-            deadline.pause(reason);
+            deadline.sleepOrThrow(reason);
         }
     }
 
     /// Keeps only these sentinels in the group, and removes all other members.
-    void keep(List<HostAndPort> sentinels) {
+    void keepOnlyMembers(List<HostAndPort> sentinels) {
         var request = KeepRequest.newBuilder();
-        sentinels.forEach(sentinel -> request.addMembers(peer(sentinel)));
+        sentinels.forEach(sentinel -> request.addMembers(toPeer(sentinel)));
         while (true) {
             String reason;
             try {
                 reason = AttachmentGrpc.newBlockingStub(channels.toSentinel(sentinels.getFirst()))
-                        .withDeadlineAfter(CHANGE_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(CHANGE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .keep(request.build())
                         .getRefusal();
             } catch (StatusRuntimeException e) {
-                reason = RpcChannels.reason(e);
+                reason = RpcChannels.failureReason(e);
             }
             if (reason.isEmpty()) {
                 return;
             }
-            deadline.pause("the other sentinels are still in the group: " + reason);
+            deadline.sleepOrThrow("the other sentinels are still in the group: " + reason);
         }
     }
 
     /// Waits until the nodes that are up know who the sentinels are now.
-    void awaitNodes(ClusterMap map) {
+    void awaitNodesHaveMap(ClusterMap map) {
         for (var node : map.getNodesList()) {
-            while (!node.getFailing() && version(node) < map.getVersion()) {
-                deadline.pause("node " + HostAndPort.of(node).displayText() + " still has an older cluster map");
+            while (!node.getFailing() && readMapVersion(node) < map.getVersion()) {
+                deadline.sleepOrThrow("node " + HostAndPort.of(node).displayText() + " still has an older cluster map");
             }
         }
     }
 
-    private long version(NodeEntry node) {
+    private long readMapVersion(NodeEntry node) {
         try {
-            return ShardGrpc.newBlockingStub(channels.to(channels.address(node)))
-                    .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+            return ShardGrpc.newBlockingStub(channels.toNode(channels.address(node)))
+                    .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .status(StatusRequest.newBuilder().setWithMap(true).build())
                     .getMap()
                     .getVersion();

@@ -20,12 +20,12 @@ import org.jspecify.annotations.Nullable;
 
 /// Completes key-by-key slot migrations that another tool, such as redis-cli, has left unfinished.
 final class KeyByKeyMover {
-    private static final int BATCH_SLOTS = 8;
-    private static final int BATCH_KEYS = 100;
+    private static final int PARALLEL_SLOTS_MAX = 8;
+    private static final int KEYS_PER_MIGRATE = 100;
     private static final int TIMEOUT_MS = 60_000;
 
     /// The number of attempts. Retries are needed because a key may be written while the last keys are being moved.
-    private static final int ATTEMPTS = 10;
+    private static final int ATTEMPTS_MAX = 10;
 
     private final ClusterView view;
     private final Credentials credentials;
@@ -39,32 +39,32 @@ final class KeyByKeyMover {
     void run(SlotPlan plan) {
         var left = new ConcurrentLinkedQueue<>(plan.steps());
         try (var tasks = new Tasks<Boolean>()) {
-            for (int i = 0; i < Math.min(BATCH_SLOTS, plan.steps().size()); i++) {
-                tasks.begin(() -> work(left));
+            for (int i = 0; i < Math.min(PARALLEL_SLOTS_MAX, plan.steps().size()); i++) {
+                tasks.begin(() -> moveQueuedSlots(left));
             }
-            tasks.await(() -> {});
+            tasks.awaitAll(() -> {});
         }
     }
 
-    private boolean work(Queue<Step> left) {
+    private boolean moveQueuedSlots(Queue<Step> pendingSteps) {
         Map<String, ServerConnection> clients = new HashMap<>();
         try {
-            for (var step = left.poll(); step != null && !Thread.interrupted(); step = left.poll()) {
+            for (var step = pendingSteps.poll(); step != null && !Thread.interrupted(); step = pendingSteps.poll()) {
                 move(
                         step,
-                        client(clients, step.source().getMaster()),
-                        client(clients, step.target().getMaster()));
+                        connectionTo(clients, step.source().getMaster()),
+                        connectionTo(clients, step.target().getMaster()));
             }
             return true;
         } catch (OperatorException e) {
-            left.clear();
+            pendingSteps.clear();
             throw e;
         } finally {
             clients.values().forEach(ServerConnection::close);
         }
     }
 
-    private ServerConnection client(Map<String, ServerConnection> clients, String node) {
+    private ServerConnection connectionTo(Map<String, ServerConnection> clients, String node) {
         return clients.computeIfAbsent(node, id -> new ServerConnection(view.address(id), credentials));
     }
 
@@ -72,15 +72,15 @@ final class KeyByKeyMover {
         var slot = Integer.toString(step.slot());
         var from = step.source().getMaster();
         var to = step.target().getMaster();
-        require(step, call(target, "CLUSTER", "SETSLOT", slot, "IMPORTING", from));
-        require(step, call(source, "CLUSTER", "SETSLOT", slot, "MIGRATING", to));
+        requireNoError(step, call(target, "CLUSTER", "SETSLOT", slot, "IMPORTING", from));
+        requireNoError(step, call(source, "CLUSTER", "SETSLOT", slot, "MIGRATING", to));
         for (int attempt = 1; ; attempt++) {
-            for (var found = keys(source, slot); !found.isEmpty(); found = keys(source, slot)) {
-                require(step, source.callBytes(2 * TIMEOUT_MS, migrate(target.address(), found)));
+            for (var found = nextKeysInSlot(source, slot); !found.isEmpty(); found = nextKeysInSlot(source, slot)) {
+                requireNoError(step, source.callBytes(2 * TIMEOUT_MS, migrateCommand(target.address(), found)));
             }
             var reply = call(source, "CLUSTER", "SETSLOT", slot, "NODE", to);
-            if (attempt == ATTEMPTS || !isError(reply)) {
-                require(step, reply);
+            if (attempt == ATTEMPTS_MAX || !isError(reply)) {
+                requireNoError(step, reply);
                 return;
             }
         }
@@ -92,9 +92,10 @@ final class KeyByKeyMover {
                 List.of(words).stream().map(word -> word.getBytes(UTF_8)).toList());
     }
 
-    private static List<byte[]> keys(ServerConnection source, String slot) {
+    private static List<byte[]> nextKeysInSlot(ServerConnection source, String slot) {
         var keys = new ArrayList<byte[]>();
-        if (call(source, "CLUSTER", "GETKEYSINSLOT", slot, Integer.toString(BATCH_KEYS)) instanceof List<?> found) {
+        if (call(source, "CLUSTER", "GETKEYSINSLOT", slot, Integer.toString(KEYS_PER_MIGRATE))
+                instanceof List<?> found) {
             found.forEach(key -> keys.add((byte[]) key));
         }
         return keys;
@@ -102,7 +103,7 @@ final class KeyByKeyMover {
 
     /// Uses REPLACE, because an interrupted attempt may have copied the key. While the key is still on the source,
     /// only a script that does not declare it can change that copy.
-    private List<byte[]> migrate(HostAndPort target, List<byte[]> keys) {
+    private List<byte[]> migrateCommand(HostAndPort target, List<byte[]> keys) {
         var words = new ArrayList<String>(List.of("MIGRATE", target.host(), Integer.toString(target.port()), "", "0"));
         words.addAll(List.of(Integer.toString(TIMEOUT_MS), "REPLACE"));
         var password = credentials.password();
@@ -121,7 +122,7 @@ final class KeyByKeyMover {
         return reply instanceof String text && text.startsWith("(error)");
     }
 
-    private static void require(Step step, @Nullable Object reply) {
+    private static void requireNoError(Step step, @Nullable Object reply) {
         if (isError(reply)) {
             throw new OperatorException("slot %d did not move from %s to %s: %s. Run the same command again to continue"
                     .formatted(

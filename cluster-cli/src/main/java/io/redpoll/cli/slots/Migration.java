@@ -11,19 +11,25 @@ import org.jspecify.annotations.Nullable;
 
 /// A migration of slots, as its source reports it (CLUSTER GETSLOTMIGRATIONS).
 ///
-/// @param slots each range as `first-last`
-/// @param target id of the node that gets the slots
+/// @param slotRanges each range as `first-last`
+/// @param targetNodeId id of the node that gets the slots
 /// @param message why it has ended, if it has failed or was cancelled
 record Migration(
-        String name, String slots, String target, String state, String message, long slotsLeft, long keysMoved) {
+        String name,
+        String slotRanges,
+        String targetNodeId,
+        String state,
+        String message,
+        long slotsLeft,
+        long keysMoved) {
     /// The migrations that a master has begun, the latest first; none if it does not know the command.
     static List<Migration> of(ServerConnection master) {
         return master.call(List.of("CLUSTER", "GETSLOTMIGRATIONS")) instanceof List<?> all
-                ? all.stream().map(Migration::read).toList()
+                ? all.stream().map(Migration::parse).toList()
                 : List.of();
     }
 
-    private static Migration read(@Nullable Object reply) {
+    private static Migration parse(@Nullable Object reply) {
         Map<String, @Nullable Object> fields = new HashMap<>();
         if (reply instanceof List<?> flat) {
             for (int i = 0; i + 1 < flat.size(); i += 2) {
@@ -36,17 +42,17 @@ record Migration(
                 String.valueOf(fields.get("target_node")),
                 String.valueOf(fields.get("state")),
                 String.valueOf(fields.get("message")),
-                number(fields.get("remaining_slots")),
-                number(fields.get("moved_keys")));
+                longOrZero(fields.get("remaining_slots")),
+                longOrZero(fields.get("moved_keys")));
     }
 
-    private static long number(@Nullable Object field) {
+    private static long longOrZero(@Nullable Object field) {
         return field instanceof Long value ? value : 0;
     }
 
-    boolean isOf(BitSet wanted, String node) {
-        return target.equals(node)
-                && slots.equals(SlotRanges.fromBitSet(wanted).stream()
+    boolean movesSlotsTo(BitSet wanted, String node) {
+        return targetNodeId.equals(node)
+                && slotRanges.equals(SlotRanges.fromBitSet(wanted).stream()
                         .map(range -> range.getFirst() + "-" + range.getLast())
                         .collect(Collectors.joining(" ")));
     }
@@ -55,7 +61,7 @@ record Migration(
         return List.of("failed", "cancelled").contains(state);
     }
 
-    boolean isOver() {
+    boolean hasEnded() {
         return hasFailed() || state.equals("success");
     }
 }

@@ -37,19 +37,19 @@ public final class MoveOptions {
     private int megabytesPerSecond = SlotMover.NO_LIMIT;
 
     @Mixin
-    private ClusterOptions options = new ClusterOptions();
+    private ClusterOptions clusterOptions = new ClusterOptions();
 
     /// Options for a command that is not started from the command line. It does not ask for confirmation.
     public static MoveOptions of(ClusterOptions cluster, boolean isDryRun) {
         var moves = new MoveOptions();
-        moves.approval = Approval.given();
+        moves.approval = Approval.alreadyGiven();
         moves.isDryRun = isDryRun;
-        moves.options = cluster;
+        moves.clusterOptions = cluster;
         return moves;
     }
 
     public ClusterOptions cluster() {
-        return options;
+        return clusterOptions;
     }
 
     public boolean isDryRun() {
@@ -59,25 +59,26 @@ public final class MoveOptions {
     /// Waits for slots that are moving, and completes interrupted moves, unless this is a dry run.
     ///
     /// @return the cluster afterwards
-    public ClusterView resume(Terminal terminal, Sentinels sentinels) {
-        var before = sentinels.view();
+    public ClusterView finishPendingMoves(Terminal terminal, Sentinels sentinels) {
+        var before = sentinels.mapOnlyView();
         if (isDryRun) {
-            if (!options.isJson() && before.map().getMovesCount() + before.map().getTransfersCount() > 0) {
-                terminal.line("Some slots are moving already. These come first, and the plan is then made again");
+            if (!clusterOptions.isJson()
+                    && before.map().getMovesCount() + before.map().getTransfersCount() > 0) {
+                terminal.printLine("Some slots are moving already. These come first, and the plan is then made again");
             }
             return before;
         }
-        var view = awaitMigrations(terminal, before) ? sentinels.newestView() : before;
+        var view = awaitMigrations(terminal, before) ? sentinels.newestMapOnlyView() : before;
         var unfinished = SlotPlan.ofUnfinishedMoves(view.map());
         if (unfinished.steps().isEmpty()) {
             return view;
         }
-        if (!options.isJson()) {
-            terminal.line("%d slots are only partly moved; these come first"
+        if (!clusterOptions.isJson()) {
+            terminal.printLine("%d slots are only partly moved; these come first"
                     .formatted(unfinished.steps().size()));
         }
-        new KeyByKeyMover(view, options.credentials()).run(unfinished);
-        return sentinels.newestView();
+        new KeyByKeyMover(view, clusterOptions.credentials()).run(unfinished);
+        return sentinels.newestMapOnlyView();
     }
 
     /// Waits for migrations that other commands have started.
@@ -88,16 +89,16 @@ public final class MoveOptions {
                 .map(shard -> view.address(shard.getMaster()))
                 .toList();
         for (boolean hasWaited = false; ; hasWaited = true) {
-            var running = Parallel.ask(masters, this::running).stream()
+            var running = Parallel.askAll(masters, this::runningMigrations).stream()
                     .flatMap(List::stream)
                     .toList();
             if (running.isEmpty()) {
                 return hasWaited;
             }
-            if (!options.isJson()) {
-                terminal.progress(
+            if (!clusterOptions.isJson()) {
+                terminal.showProgress(
                         "%s slots are moving already. Waiting for them; CLUSTER CANCELSLOTMIGRATIONS would cancel them"
-                                .formatted(Terminal.figure(running.stream()
+                                .formatted(Terminal.formatNumber(running.stream()
                                         .mapToLong(Migration::slotsLeft)
                                         .sum())));
             }
@@ -105,10 +106,10 @@ public final class MoveOptions {
         }
     }
 
-    private List<Migration> running(HostAndPort master) {
-        try (var client = new ServerConnection(master, options.credentials())) {
+    private List<Migration> runningMigrations(HostAndPort master) {
+        try (var client = new ServerConnection(master, clusterOptions.credentials())) {
             return Migration.of(client).stream()
-                    .filter(migration -> !migration.isOver())
+                    .filter(migration -> !migration.hasEnded())
                     .toList();
         } catch (OperatorException silent) {
             return List.of(); // if the command needs this master, it will fail and say so
@@ -128,14 +129,14 @@ public final class MoveOptions {
     /// @param advice what the operator can do if some slots could not be moved
     /// @return whether everything is as planned
     boolean confirmAndRun(Terminal terminal, ClusterView view, SlotPlan plan, String advice) {
-        if (!options.isJson()) {
-            show(terminal, plan);
+        if (!clusterOptions.isJson()) {
+            showPlan(terminal, plan);
         }
         if (isDryRun) {
-            report(terminal, plan, 0, 0);
+            printResult(terminal, plan, 0, 0);
             return true;
         }
-        if (!plan.steps().isEmpty() && !approval.isGiven(terminal, "Move these slots?")) {
+        if (!plan.steps().isEmpty() && !approval.confirm(terminal, "Move these slots?")) {
             return false;
         }
         long beganNs = System.nanoTime();
@@ -145,18 +146,18 @@ public final class MoveOptions {
         } catch (OperatorException failure) {
             throw new OperatorException(failure.getMessage() + ". " + advice);
         }
-        report(terminal, plan, keys, (System.nanoTime() - beganNs) / 1_000_000);
+        printResult(terminal, plan, keys, (System.nanoTime() - beganNs) / 1_000_000);
         return true;
     }
 
-    private static void show(Terminal terminal, SlotPlan plan) {
+    private static void showPlan(Terminal terminal, SlotPlan plan) {
         if (plan.steps().isEmpty()) {
-            terminal.line("No slot has to move.");
+            terminal.printLine("No slot has to move.");
             return;
         }
         var table = new TextTable("from", "to", ">slots", "which");
         plan.slotsBySourceAndTarget()
-                .forEach((shards, slots) -> table.row(
+                .forEach((shards, slots) -> table.addRow(
                         shards.getFirst(),
                         shards.getLast(),
                         slots.cardinality(),
@@ -165,27 +166,33 @@ public final class MoveOptions {
     }
 
     private long move(Terminal terminal, ClusterView view, SlotPlan plan) {
-        var mover = new SlotMover(view, options.credentials(), megabytesPerSecond);
+        var mover = new SlotMover(view, clusterOptions.credentials(), megabytesPerSecond);
         int all = plan.steps().size();
         long beganNs = System.nanoTime();
         mover.run(plan, () -> {
-            if (!options.isJson() && all > 0) {
-                terminal.progress(progress(mover, all, (System.nanoTime() - beganNs) / 1e9));
+            if (!clusterOptions.isJson() && all > 0) {
+                terminal.showProgress(progressText(mover, all, (System.nanoTime() - beganNs) / 1e9));
             }
         });
-        return mover.keys();
+        return mover.movedKeyCount();
     }
 
-    private static String progress(SlotMover mover, int all, double seconds) {
-        int done = mover.slots();
-        String bar = "#".repeat(20 * done / all) + ".".repeat(20 - 20 * done / all);
-        String left = done == 0 || done == all ? "" : ", %.0f s left".formatted(seconds / done * (all - done));
+    private static String progressText(SlotMover mover, int totalSlots, double seconds) {
+        int done = mover.movedSlotCount();
+        String bar = "#".repeat(20 * done / totalSlots) + ".".repeat(20 - 20 * done / totalSlots);
+        String left =
+                done == 0 || done == totalSlots ? "" : ", %.0f s left".formatted(seconds / done * (totalSlots - done));
         return "[%s] %s of %s slots, %s keys%s"
-                .formatted(bar, Terminal.figure(done), Terminal.figure(all), Terminal.figure(mover.keys()), left);
+                .formatted(
+                        bar,
+                        Terminal.formatNumber(done),
+                        Terminal.formatNumber(totalSlots),
+                        Terminal.formatNumber(mover.movedKeyCount()),
+                        left);
     }
 
-    private void report(Terminal terminal, SlotPlan plan, long keys, long milliseconds) {
-        if (options.isJson()) {
+    private void printResult(Terminal terminal, SlotPlan plan, long keys, long milliseconds) {
+        if (clusterOptions.isJson()) {
             var result = Json.object();
             var moves = result.putArray("moves");
             plan.slotsBySourceAndTarget()
@@ -196,11 +203,11 @@ public final class MoveOptions {
                             .put("slots", SlotRanges.format(SlotRanges.fromBitSet(slots))));
             Json.print(terminal, result.put("keys", keys).put("milliseconds", milliseconds));
         } else if (!isDryRun && !plan.steps().isEmpty()) {
-            terminal.line("%s %s slots with %s keys moved in %.1f s"
+            terminal.printLine("%s %s slots with %s keys moved in %.1f s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            Terminal.figure(plan.steps().size()),
-                            Terminal.figure(keys),
+                            Terminal.formatNumber(plan.steps().size()),
+                            Terminal.formatNumber(keys),
                             milliseconds / 1e3));
         }
     }

@@ -35,7 +35,7 @@ import picocli.CommandLine.Option;
             "  cluster-cli rebalance --by keys     # if some slots have many more keys than others"
         })
 public final class RebalanceCommand implements Callable<Integer> {
-    private static final long ANSWER_SECONDS = 30;
+    private static final long READ_TIMEOUT_SECONDS = 30;
 
     private final Terminal terminal;
 
@@ -57,7 +57,7 @@ public final class RebalanceCommand implements Callable<Integer> {
                 "What to distribute evenly (default: slots).",
                 "load: the mean of their shares of keys, bytes and CPU time"
             })
-    private Measure by = Measure.SLOTS;
+    private Measure measure = Measure.SLOTS;
 
     @Mixin
     private MoveOptions options = new MoveOptions();
@@ -66,26 +66,26 @@ public final class RebalanceCommand implements Callable<Integer> {
         this.terminal = terminal;
     }
 
-    public RebalanceCommand(Terminal terminal, MoveOptions options, Measure by) {
+    public RebalanceCommand(Terminal terminal, MoveOptions options, Measure measure) {
         this(terminal);
         this.options = options;
-        this.by = by;
+        this.measure = measure;
     }
 
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.cluster().credentials())) {
-            var view = options.resume(terminal, options.cluster().sentinels(seed.address(), channels));
+            var view = options.finishPendingMoves(terminal, options.cluster().findSentinels(seed.address(), channels));
             var shards = view.map().getShardsList();
-            var plan = by == Measure.SLOTS
+            var plan = measure == Measure.SLOTS
                     ? SlotPlan.rebalance(shards)
-                    : SlotPlan.rebalance(shards, weights(loads(view, channels)));
+                    : SlotPlan.rebalance(shards, slotWeights(readClusterLoads(view, channels)));
             return options.confirmAndRun(terminal, view, plan) ? 0 : 1;
         }
     }
 
-    private long[] weights(SlotLoads loads) {
-        return switch (by) {
+    private long[] slotWeights(SlotLoads loads) {
+        return switch (measure) {
             case SLOTS -> throw new IllegalStateException();
             case KEYS -> loads.keys();
             case BYTES -> loads.bytes();
@@ -93,12 +93,12 @@ public final class RebalanceCommand implements Callable<Integer> {
         };
     }
 
-    private static SlotLoads loads(ClusterView view, RpcChannels channels) {
+    private static SlotLoads readClusterLoads(ClusterView view, RpcChannels channels) {
         var loads = new SlotLoads();
         for (var shard : view.map().getShardsList()) {
             if (shard.getSlotsCount() > 0) {
                 var master = view.node(shard.getMaster());
-                var reply = loads(channels.address(master), channels);
+                var reply = readNodeLoads(channels.address(master), channels);
                 boolean isMeasured = reply.getProcessorUsCount() == HashSlot.COUNT && reply.getMeasuredUs() > 0;
                 SlotRanges.of(shard.getSlotsList()).stream()
                         .forEach(slot -> loads.set(
@@ -111,14 +111,14 @@ public final class RebalanceCommand implements Callable<Integer> {
         return loads;
     }
 
-    private static SlotLoadsReply loads(HostAndPort address, RpcChannels channels) {
+    private static SlotLoadsReply readNodeLoads(HostAndPort address, RpcChannels channels) {
         try {
-            return SlotBalanceGrpc.newBlockingStub(channels.to(address))
-                    .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+            return SlotBalanceGrpc.newBlockingStub(channels.toNode(address))
+                    .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .loads(SlotLoadsRequest.newBuilder().setAlways(true).build());
         } catch (StatusRuntimeException e) {
             throw new OperatorException("%s does not report the load of its slots: %s"
-                    .formatted(address.displayText(), RpcChannels.reason(e)));
+                    .formatted(address.displayText(), RpcChannels.failureReason(e)));
         }
     }
 }

@@ -37,13 +37,13 @@ public final class ReshardCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "NODE",
             description = "Nodes of the source shards: HOST:PORT or the beginning of the ID (default: all).")
-    private List<String> from = List.of();
+    private List<String> sourceNodes = List.of();
 
     @Option(names = "--to", required = true, paramLabel = "NODE", description = "A node of the target shard.")
-    private String to = "";
+    private String targetNode = "";
 
     @Option(names = "--slots", required = true, paramLabel = "N", description = "The number of slots.")
-    private int slots;
+    private int slotCount;
 
     @Mixin
     private MoveOptions options = new MoveOptions();
@@ -55,22 +55,23 @@ public final class ReshardCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.cluster().credentials())) {
-            var view = options.resume(terminal, options.cluster().sentinels(seed.address(), channels));
-            var target = view.requireShardOf(to);
-            var sources = (from.isEmpty()
+            var view = options.finishPendingMoves(terminal, options.cluster().findSentinels(seed.address(), channels));
+            var target = view.requireShardOf(targetNode);
+            var sources = (sourceNodes.isEmpty()
                             ? view.map().getShardsList().stream()
-                            : from.stream().map(node -> view.requireShardOf(node)))
+                            : sourceNodes.stream().map(node -> view.requireShardOf(node)))
                     .distinct()
                     .filter(shard -> !shard.equals(target))
                     .toList();
             int available = sources.stream().mapToInt(SlotPlan::slotCount).sum();
-            if (slots > available) {
-                throw new OperatorException("%d slots were requested, and there are %d".formatted(slots, available));
+            if (slotCount > available) {
+                throw new OperatorException(
+                        "%d slots were requested, and there are %d".formatted(slotCount, available));
             }
             var advice = "%s should have %d slots in the end. cluster-cli info shows how many it has now: "
-                            .formatted(target.getName(), SlotPlan.slotCount(target) + slots)
+                            .formatted(target.getName(), SlotPlan.slotCount(target) + slotCount)
                     + "run the command again with the difference as --slots";
-            return options.confirmAndRun(terminal, view, SlotPlan.reshard(sources, target, slots), advice) ? 0 : 1;
+            return options.confirmAndRun(terminal, view, SlotPlan.reshard(sources, target, slotCount), advice) ? 0 : 1;
         }
     }
 }

@@ -27,16 +27,16 @@ import java.util.concurrent.atomic.AtomicLong;
 final class SlotMover {
     static final int NO_LIMIT = 0;
 
-    private static final long POLL_MS = 100;
+    private static final long POLL_INTERVAL_MS = 100;
 
     private final ClusterView view;
     private final Credentials credentials;
     private final int megabytesPerSecond;
-    private final AtomicLong slots = new AtomicLong();
-    private final AtomicLong keys = new AtomicLong();
+    private final AtomicLong movedSlotCount = new AtomicLong();
+    private final AtomicLong movedKeyCount = new AtomicLong();
 
     /// The migrations that this object has begun.
-    private final Queue<Begun> begun = new ConcurrentLinkedQueue<>();
+    private final Queue<Begun> startedMigrations = new ConcurrentLinkedQueue<>();
 
     private record Begun(HostAndPort source, String name) {}
 
@@ -48,34 +48,34 @@ final class SlotMover {
     }
 
     /// Number of slots that have moved.
-    int slots() {
-        return slots.intValue();
+    int movedSlotCount() {
+        return movedSlotCount.intValue();
     }
 
     /// Number of keys that have moved.
-    long keys() {
-        return keys.get();
+    long movedKeyCount() {
+        return movedKeyCount.get();
     }
 
-    /// @param watch called once a second, and at the end
+    /// @param onProgress called once a second, and at the end
     /// @throws OperatorException if a slot could not be moved; others may have been moved
-    void run(SlotPlan plan, Runnable watch) {
+    void run(SlotPlan plan, Runnable onProgress) {
         Map<ShardEntry, Map<ShardEntry, BitSet>> bySource = new LinkedHashMap<>();
         for (var step : plan.steps()) {
             bySource.computeIfAbsent(step.source(), source -> new LinkedHashMap<>())
                     .computeIfAbsent(step.target(), target -> new BitSet())
                     .set(step.slot());
         }
-        try (var _ = new Cleanup(this::cancel);
+        try (var _ = new Cleanup(this::cancelMigrations);
                 var tasks = new Tasks<Boolean>()) {
             bySource.forEach((source, targets) -> tasks.begin(() -> move(source, targets)));
-            tasks.await(watch);
-            begun.clear();
+            tasks.awaitAll(onProgress);
+            startedMigrations.clear();
         }
     }
 
-    private synchronized void cancel() {
-        for (var migration = begun.poll(); migration != null; migration = begun.poll()) {
+    private synchronized void cancelMigrations() {
+        for (var migration = startedMigrations.poll(); migration != null; migration = startedMigrations.poll()) {
             try (var client = new ServerConnection(migration.source, credentials)) {
                 client.call(List.of("CLUSTER", "MIGRATION", "CANCEL", "ID", migration.name));
             } catch (OperatorException silent) {
@@ -88,10 +88,10 @@ final class SlotMover {
         var address = view.address(source.getMaster());
         try (var client = new ServerConnection(address, credentials)) {
             if (client.call(command(targets)) instanceof String reply && !reply.equals("OK")) {
-                throw failed(source, reply);
+                throw moveFailure(source, reply);
             }
-            var own = names(Migration.of(client), targets);
-            own.forEach(name -> begun.add(new Begun(address, name)));
+            var own = ownMigrationNames(Migration.of(client), targets);
+            own.forEach(name -> startedMigrations.add(new Begun(address, name)));
             int all = targets.values().stream().mapToInt(BitSet::cardinality).sum();
             long slotsBefore = 0;
             long keysBefore = 0;
@@ -99,17 +99,17 @@ final class SlotMover {
                 var migrations = Migration.of(client).stream()
                         .filter(migration -> own.contains(migration.name()))
                         .toList();
-                requireProgress(source, migrations, targets.size());
+                requireNoFailure(source, migrations, targets.size());
                 long left = migrations.stream().mapToLong(Migration::slotsLeft).sum();
                 long moved = migrations.stream().mapToLong(Migration::keysMoved).sum();
-                slots.addAndGet(all - left - slotsBefore);
-                keys.addAndGet(moved - keysBefore);
+                movedSlotCount.addAndGet(all - left - slotsBefore);
+                movedKeyCount.addAndGet(moved - keysBefore);
                 slotsBefore = all - left;
                 keysBefore = moved;
                 if (left == 0) {
                     return true;
                 }
-                TimeUnit.MILLISECONDS.sleep(POLL_MS);
+                TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MS);
             }
         }
     }
@@ -132,25 +132,25 @@ final class SlotMover {
 
     /// The names of the migrations that this command has started. They are found by slots and target, because other
     /// clients may have started more migrations since.
-    private static Set<String> names(List<Migration> latestFirst, Map<ShardEntry, BitSet> targets) {
+    private static Set<String> ownMigrationNames(List<Migration> latestFirst, Map<ShardEntry, BitSet> targets) {
         var names = new HashSet<String>();
         targets.forEach((target, wanted) -> latestFirst.stream()
-                .filter(migration -> migration.isOf(wanted, target.getMaster()))
+                .filter(migration -> migration.movesSlotsTo(wanted, target.getMaster()))
                 .findFirst()
                 .ifPresent(migration -> names.add(migration.name())));
         return names;
     }
 
-    private static void requireProgress(ShardEntry source, List<Migration> migrations, int count) {
+    private static void requireNoFailure(ShardEntry source, List<Migration> migrations, int count) {
         if (migrations.size() < count) {
-            throw failed(source, "its master no longer knows the migration, perhaps because it was restarted");
+            throw moveFailure(source, "its master no longer knows the migration, perhaps because it was restarted");
         }
         migrations.stream().filter(Migration::hasFailed).findFirst().ifPresent(migration -> {
-            throw failed(source, migration.message());
+            throw moveFailure(source, migration.message());
         });
     }
 
-    private static OperatorException failed(ShardEntry source, String reason) {
+    private static OperatorException moveFailure(ShardEntry source, String reason) {
         return new OperatorException("%s still has some of the slots: %s".formatted(source.getName(), reason));
     }
 }

@@ -76,16 +76,17 @@ public final class CallCommand implements Callable<Integer> {
             throw new CommandLine.ParameterException(spec.commandLine(), "Missing the command to call");
         }
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = new ClusterView(options.map(seed, channels), Map.of(), Map.of());
+            var view = new ClusterView(options.readMap(seed, channels), Map.of(), Map.of());
             var replies = Json.object();
             boolean allSucceeded = true;
-            for (var node : called(view)) {
-                Object reply = reply(node, command);
+            for (var node : selectedNodes(view)) {
+                Object reply = callNode(node, command);
                 allSucceeded &= !(reply instanceof String text && text.startsWith("(error)"));
                 if (options.isJson()) {
                     replies.putPOJO(node.displayText(), reply);
                 } else {
-                    terminal.line(terminal.styled(Style.BOLD, node.displayText() + ":") + " " + shown(reply, ""));
+                    terminal.printLine(
+                            terminal.styled(Style.BOLD, node.displayText() + ":") + " " + formatReply(reply, ""));
                 }
             }
             if (options.isJson()) {
@@ -95,7 +96,7 @@ public final class CallCommand implements Callable<Integer> {
         }
     }
 
-    private List<HostAndPort> called(ClusterView view) {
+    private List<HostAndPort> selectedNodes(ClusterView view) {
         var called = new ArrayList<HostAndPort>();
         for (var shard : view.map().getShardsList()) {
             if (!isOnlyReplicas) {
@@ -108,7 +109,7 @@ public final class CallCommand implements Callable<Integer> {
         return called;
     }
 
-    private @Nullable Object reply(HostAndPort node, List<String> command) {
+    private @Nullable Object callNode(HostAndPort node, List<String> command) {
         try (var resp = new ServerConnection(node, options.credentials())) {
             return resp.call(command);
         } catch (OperatorException e) {
@@ -118,7 +119,7 @@ public final class CallCommand implements Callable<Integer> {
 
     /// Formats a reply like redis-cli: text with several lines begins on a new line, and elements of a list are
     /// numbered.
-    private static String shown(@Nullable Object reply, String indent) {
+    private static String formatReply(@Nullable Object reply, String indent) {
         return switch (reply) {
             case null -> "(nil)";
             case List<?> list when list.isEmpty() -> "(empty list)";
@@ -129,7 +130,7 @@ public final class CallCommand implements Callable<Integer> {
                             .append(indent)
                             .append(i + 1)
                             .append(") ");
-                    lines.append(shown(list.get(i), indent + "   "));
+                    lines.append(formatReply(list.get(i), indent + "   "));
                 }
                 yield lines.toString();
             }

@@ -27,7 +27,7 @@ import picocli.CommandLine.Option;
         },
         footer = {"", "Example:", "  cluster-cli check 127.0.0.1:7000 && echo healthy"})
 public final class CheckCommand implements Callable<Integer> {
-    private static final Duration POLL = Duration.ofMillis(200);
+    private static final Duration POLL_INTERVAL = Duration.ofMillis(200);
 
     private final Terminal terminal;
 
@@ -50,20 +50,20 @@ public final class CheckCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var findings = findings(channels);
+            var findings = checkUntilHealthy(channels);
             boolean isHealthy = isHealthy(findings);
-            var advice = advice(channels);
+            var advice = rebalancingAdvice(channels);
             if (options.isJson()) {
                 var root = Json.object().put("ok", isHealthy);
                 var problems = root.putArray("problems");
                 findings.stream().filter(Finding::isProblem).forEach(finding -> problems.add(finding.text()));
-                root.set("findings", Checkup.json(findings));
+                root.set("findings", Checkup.toJson(findings));
                 root.put("rebalancing", advice);
                 Json.print(terminal, root);
             } else {
-                findings.forEach(this::print);
+                findings.forEach(this::printFinding);
                 if (!advice.isEmpty()) {
-                    terminal.line("%s the load of the shards differs. To move: %s"
+                    terminal.printLine("%s the load of the shards differs. To move: %s"
                             .formatted(terminal.styled(Style.DOUBTFUL, "[INFO]"), advice));
                 }
             }
@@ -72,10 +72,10 @@ public final class CheckCommand implements Callable<Integer> {
     }
 
     /// A description of the slots that `cluster-auto-rebalance` moves or would move; empty if there are none.
-    private String advice(RpcChannels channels) {
-        var sentinels = options.sentinels(seed.address(), channels);
+    private String rebalancingAdvice(RpcChannels channels) {
+        var sentinels = options.findSentinels(seed.address(), channels);
         return sentinels.addresses().stream()
-                .map(sentinel -> sentinels.advice(sentinel).getMoves())
+                .map(sentinel -> sentinels.askForAdvice(sentinel).getMoves())
                 .filter(text -> !text.isEmpty())
                 .findFirst()
                 .orElse("");
@@ -83,12 +83,13 @@ public final class CheckCommand implements Callable<Integer> {
 
     /// Repeats the check until there is no problem or the timeout is over, even if the cluster does not answer
     /// or does not exist yet.
-    private List<Finding> findings(RpcChannels channels) {
+    private List<Finding> checkUntilHealthy(RpcChannels channels) {
         long deadlineNs = System.nanoTime() + Duration.ofSeconds(waitSeconds).toNanos();
         while (true) {
             boolean isLast = System.nanoTime() - deadlineNs >= 0;
             try {
-                var findings = Checkup.of(options.sentinels(seed.address(), channels), options.credentials(), channels);
+                var findings =
+                        Checkup.of(options.findSentinels(seed.address(), channels), options.credentials(), channels);
                 if (isLast || isHealthy(findings)) {
                     return findings;
                 }
@@ -97,7 +98,7 @@ public final class CheckCommand implements Callable<Integer> {
                     throw e;
                 }
             }
-            Pause.of(POLL);
+            Pause.of(POLL_INTERVAL);
         }
     }
 
@@ -105,15 +106,15 @@ public final class CheckCommand implements Callable<Integer> {
         return findings.stream().noneMatch(Finding::isProblem);
     }
 
-    private void print(Finding finding) {
+    private void printFinding(Finding finding) {
         var sign = switch (finding.kind()) {
             case WELL -> terminal.styled(Style.GOOD, "[OK]");
             case WARNING -> terminal.styled(Style.DOUBTFUL, "[WARN]");
             case PROBLEM -> terminal.styled(Style.BAD, "[ERR]");
         };
-        terminal.line(sign + " " + finding.text());
+        terminal.printLine(sign + " " + finding.text());
         if (!finding.remedy().isEmpty()) {
-            terminal.line("      " + finding.remedy());
+            terminal.printLine("      " + finding.remedy());
         }
     }
 }

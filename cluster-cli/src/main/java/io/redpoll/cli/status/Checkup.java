@@ -47,25 +47,26 @@ public final class Checkup {
         }
     }
 
-    /// @param maps the cluster map of each sentinel; if a sentinel does not answer, `silentSentinels` has the reason
+    /// @param mapBySentinel the cluster map of each sentinel; if a sentinel does not answer, `silentSentinels` has
+    ///     the reason
     /// @param refusingSentinels why each sentinel that answers does not accept the login of this tool
     /// @param failoverProblems what the sentinels say prevents a failover
-    /// @param routes by node id: for each slot, the id of the master to which the node redirects clients. Nodes
-    ///     that do not answer are missing
-    /// @param info by node id: the fields of INFO that [NodeAlerts] needs
-    /// @param unanswered by node id: why a node that answers the sentinels does not answer clients
-    /// @param refusals by node id: why a node refuses these requests
+    /// @param slotOwnersByNode by node id: for each slot, the id of the master to which the node redirects
+    ///     clients. Nodes that do not answer are missing
+    /// @param infoByNode by node id: the fields of INFO that [NodeAlerts] needs
+    /// @param clientPortErrors by node id: why a node that answers the sentinels does not answer clients
+    /// @param refusalByNode by node id: why a node refuses these requests
     private record Evidence(
             ClusterView view,
-            Map<HostAndPort, ClusterMap> maps,
+            Map<HostAndPort, ClusterMap> mapBySentinel,
             List<String> silentSentinels,
             Set<String> refusingSentinels,
             Set<String> failoverProblems,
-            Map<String, List<String>> routes,
-            Map<String, Map<String, String>> info,
-            Map<String, String> unanswered,
-            Map<String, String> refusals) {
-        private static final int CLIENT_SECONDS_MAX = 5;
+            Map<String, List<String>> slotOwnersByNode,
+            Map<String, Map<String, String>> infoByNode,
+            Map<String, String> clientPortErrors,
+            Map<String, String> refusalByNode) {
+        private static final int CLIENT_TIMEOUT_SECONDS_MAX = 5;
 
         /// Asks every sentinel for its cluster map, and every node for its state and its CLUSTER SLOTS.
         static Evidence collect(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
@@ -74,10 +75,10 @@ public final class Checkup {
             var reasons = new ConcurrentHashMap<HostAndPort, String>();
             var refusing = new ConcurrentSkipListSet<String>();
             var failoverProblems = new ConcurrentSkipListSet<String>();
-            Parallel.ask(sentinels.addresses(), sentinel -> {
+            Parallel.askAll(sentinels.addresses(), sentinel -> {
                 try {
                     answers.put(sentinel, sentinels.mapOf(sentinel));
-                    failoverProblems.addAll(sentinels.advice(sentinel).getFailoverProblemsList());
+                    failoverProblems.addAll(sentinels.askForAdvice(sentinel).getFailoverProblemsList());
                 } catch (NoAnswerException e) {
                     reasons.put(sentinel, String.valueOf(e.getMessage()));
                 } catch (OperatorException e) {
@@ -96,19 +97,19 @@ public final class Checkup {
                     newest = map.getVersion() > newest.getVersion() ? map : newest;
                 }
             }
-            var view = ClusterView.of(newest, channels, sentinels.readSeconds());
+            var view = ClusterView.of(newest, channels, sentinels.readTimeoutSeconds());
             var routes = new ConcurrentHashMap<String, List<String>>();
             var info = new ConcurrentHashMap<String, Map<String, String>>();
             var unanswered = new ConcurrentHashMap<String, String>();
             var refusals = new ConcurrentHashMap<String, String>();
-            int timeoutMs = 1000 * (int) Math.min(CLIENT_SECONDS_MAX, sentinels.readSeconds());
+            int timeoutMs = 1000 * (int) Math.min(CLIENT_TIMEOUT_SECONDS_MAX, sentinels.readTimeoutSeconds());
             var answering = newest.getNodesList().stream()
                     .filter(node -> view.status(node.getId()) != null)
                     .toList();
-            Parallel.ask(answering, node -> {
+            Parallel.askAll(answering, node -> {
                 try (var resp = new ServerConnection(HostAndPort.of(node), credentials, timeoutMs)) {
-                    routes.put(node.getId(), routes(resp));
-                    info.put(node.getId(), Counters.info(resp, NodeAlerts.SECTIONS));
+                    routes.put(node.getId(), readSlotOwners(resp));
+                    info.put(node.getId(), Counters.readInfo(resp, NodeAlerts.INFO_SECTIONS));
                 } catch (NoAnswerException e) {
                     unanswered.put(
                             node.getId(), String.valueOf(e.getMessage()).replaceFirst(".* does not answer: ", ""));
@@ -121,7 +122,7 @@ public final class Checkup {
         }
 
         /// For each slot, the id of the master to which the node redirects clients; an empty text if there is none.
-        private static List<String> routes(ServerConnection resp) {
+        private static List<String> readSlotOwners(ServerConnection resp) {
             var owners = new ArrayList<>(Collections.nCopies(HashSlot.COUNT, ""));
             var reply = resp.call(List.of("CLUSTER", "SLOTS"));
             if (reply instanceof String error) {
@@ -158,39 +159,39 @@ public final class Checkup {
     /// @throws OperatorException if there is no cluster, or if it does not answer
     public static List<Finding> of(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
         var checkup = new Checkup(Evidence.collect(sentinels, credentials, channels));
-        checkup.masters();
-        checkup.sentinels(EmbeddedGroupCheck.problems(checkup.view, channels, sentinels.readSeconds()));
-        checkup.nodes();
-        checkup.clients();
-        checkup.limits();
-        checkup.replicas();
-        checkup.coverage();
-        checkup.routes();
-        checkup.undoneWrites();
+        checkup.checkMasters();
+        checkup.checkSentinels(EmbeddedGroupCheck.findProblems(checkup.view, channels, sentinels.readTimeoutSeconds()));
+        checkup.checkNodesAnswer();
+        checkup.checkClientPorts();
+        checkup.checkResourceLimits();
+        checkup.checkReplicaLinks();
+        checkup.checkSlotCoverage();
+        checkup.checkRoutes();
+        checkup.checkUndoneWrites();
         return List.copyOf(checkup.findings);
     }
 
-    private void sentinels(List<String> embeddedGroupProblems) {
+    private void checkSentinels(List<String> embeddedGroupProblems) {
         int before = findings.size();
-        embeddedGroupProblems.forEach(text -> problem(
+        embeddedGroupProblems.forEach(text -> addProblem(
                 text + ": a failover may be impossible",
                 "This takes some seconds in a new cluster. If it lasts, read the logs of the nodes."));
         int silent = evidence.silentSentinels().size();
-        int all = evidence.maps().size() + evidence.refusingSentinels().size() + silent;
+        int all = evidence.mapBySentinel().size() + evidence.refusingSentinels().size() + silent;
         if (2 * silent >= all) {
-            problem(
+            addProblem(
                     "%d of %d sentinels do not answer: reads and writes go on, but a master that fails is not replaced"
                             .formatted(silent, all),
                     "Start the sentinels again: more than half of them must run.");
         }
-        evidence.silentSentinels().forEach(text -> problem(text, "Start this sentinel again."));
+        evidence.silentSentinels().forEach(text -> addProblem(text, "Start this sentinel again."));
         evidence.refusingSentinels()
                 .forEach(text -> findings.add(new Finding(
                         Kind.WARNING, text, "Without it, this check cannot tell whether a failover is possible.")));
-        evidence.failoverProblems().forEach(text -> problem("a failover may be impossible: " + text));
-        evidence.maps().forEach((sentinel, map) -> {
+        evidence.failoverProblems().forEach(text -> addProblem("a failover may be impossible: " + text));
+        evidence.mapBySentinel().forEach((sentinel, map) -> {
             if (map.getVersion() != view.map().getVersion()) {
-                problem(
+                addProblem(
                         "sentinel %s has map version %d, another has %d"
                                 .formatted(
                                         sentinel.displayText(),
@@ -204,21 +205,21 @@ public final class Checkup {
                 "the sentinels agree on cluster map version " + view.map().getVersion());
     }
 
-    private void nodes() {
+    private void checkNodesAnswer() {
         int before = findings.size();
-        view.silent()
-                .forEach((id, reason) -> problem(
+        view.silentNodeErrors()
+                .forEach((id, reason) -> addProblem(
                         "node %s does not answer: %s".formatted(view.address(id).displayText(), reason),
                         "Read the end of its log (often, the disk is full), and start it again. If it is lost for good:"
                                 + " cluster-cli forget --down"));
         for (var node : view.map().getNodesList()) {
             var status = view.status(node.getId());
             if (status != null && !status.getSentinelError().isEmpty()) {
-                problem("node %s gets no cluster map from sentinel %s"
+                addProblem("node %s gets no cluster map from sentinel %s"
                         .formatted(HostAndPort.of(node).displayText(), status.getSentinelError()));
             }
-            if (node.getFailing() && !view.silent().containsKey(node.getId())) {
-                problem(
+            if (node.getFailing() && !view.silentNodeErrors().containsKey(node.getId())) {
+                addProblem(
                         "node %s answers, but the sentinels consider it down"
                                 .formatted(HostAndPort.of(node).displayText()),
                         "If this lasts, repair the network between it and the sentinels.");
@@ -228,7 +229,7 @@ public final class Checkup {
                 before, "all %d nodes answer".formatted(view.map().getNodesCount()));
     }
 
-    public static ArrayNode json(List<Finding> findings) {
+    public static ArrayNode toJson(List<Finding> findings) {
         var list = Json.object().putArray("findings");
         for (var finding : findings) {
             list.addObject()
@@ -239,7 +240,7 @@ public final class Checkup {
         return list;
     }
 
-    private void masters() {
+    private void checkMasters() {
         int before = findings.size();
         for (var shard : view.map().getShardsList()) {
             var master = view.status(shard.getMaster());
@@ -248,7 +249,7 @@ public final class Checkup {
                 var replica = view.status(id);
                 if (replica != null && replica.getRole() == Role.MASTER) {
                     hasMaster = true;
-                    problem(
+                    addProblem(
                             "%s: %s leads, but the map says replica"
                                     .formatted(shard.getName(), view.address(id).displayText()),
                             "If this lasts, it does not reach the sentinels, and what clients write there will be undone:"
@@ -256,16 +257,16 @@ public final class Checkup {
                 }
             }
             if (!hasMaster && (master == null || master.getRole() != Role.MASTER)) {
-                withoutMaster(shard);
+                reportMissingMaster(shard);
             } else if (master != null && master.getCutOff()) {
-                problem(
+                addProblem(
                         "%s: its master %s accepts no writes, because it hears neither sentinels nor all replicas"
                                 .formatted(
                                         shard.getName(),
                                         view.address(shard.getMaster()).displayText()),
                         "Start the sentinels again, or repair the network between them and this node.");
             } else if (shard.getJoiningCount() > 0 && shard.getJoiningCount() == shard.getReplicasCount()) {
-                problem(
+                addProblem(
                         shard.getName() + ": a failover is impossible, because no replica has caught up yet",
                         "In strict mode, a new replica votes once it has all data. If this lasts, read its log.");
             }
@@ -273,49 +274,49 @@ public final class Checkup {
         reportOkIfNoFindingsSince(before, "every shard has exactly one master");
     }
 
-    private void withoutMaster(ShardEntry shard) {
+    private void reportMissingMaster(ShardEntry shard) {
         var slots = shard.getSlotsCount() == 0
                 ? ""
                 : ": the keys of slots %s cannot be written".formatted(SlotRanges.format(shard.getSlotsList()));
-        var members = ClusterView.members(shard);
+        var members = ClusterView.memberIds(shard);
         boolean isCopied = members.stream().map(view::status).anyMatch(node -> node != null && node.getCaughtUp());
         var silent = members.stream()
-                .filter(view.silent()::containsKey)
+                .filter(view.silentNodeErrors()::containsKey)
                 .map(id -> view.address(id).displayText())
                 .collect(Collectors.joining(", "));
-        problem(
+        addProblem(
                 "%s has no master%s".formatted(shard.getName(), slots),
                 isCopied || silent.isEmpty()
                         ? "The sentinels choose one within seconds, if a majority of them runs."
                         : "No node that answers has all data. Start the others again: " + silent);
     }
 
-    private void clients() {
+    private void checkClientPorts() {
         int before = findings.size();
-        evidence.unanswered()
-                .forEach((id, reason) -> problem(
+        evidence.clientPortErrors()
+                .forEach((id, reason) -> addProblem(
                         "node %s answers the sentinels, but not clients: %s"
                                 .formatted(view.address(id).displayText(), reason),
                         "A long command or script may block it: see SLOWLOG, and end a script with SCRIPT KILL."));
-        evidence.refusals()
+        evidence.refusalByNode()
                 .values()
-                .forEach(reason -> problem("a check was refused by " + reason, "Check --user and --pass."));
+                .forEach(reason -> addProblem("a check was refused by " + reason, "Check --user and --pass."));
         reportOkIfNoFindingsSince(before, "all running nodes answer clients");
     }
 
-    private void limits() {
+    private void checkResourceLimits() {
         int before = findings.size();
-        evidence.info().forEach((id, info) -> findings.addAll(NodeAlerts.of(view.address(id), info)));
+        evidence.infoByNode().forEach((id, info) -> findings.addAll(NodeAlerts.of(view.address(id), info)));
         reportOkIfNoFindingsSince(before, "no node is short of memory, connections or disk space");
     }
 
-    private void replicas() {
+    private void checkReplicaLinks() {
         int before = findings.size();
         for (var shard : view.map().getShardsList()) {
             for (var id : shard.getReplicasList()) {
                 var replica = view.status(id);
                 if (replica != null && replica.getRole() == Role.REPLICA && !replica.getLinkUp()) {
-                    problem(
+                    addProblem(
                             "%s: replica %s is not linked to its master"
                                     .formatted(shard.getName(), view.address(id).displayText()),
                             replica.getLinkError().isEmpty()
@@ -327,14 +328,14 @@ public final class Checkup {
         reportOkIfNoFindingsSince(before, "every replica that answers is linked to its master");
     }
 
-    private void coverage() {
+    private void checkSlotCoverage() {
         int before = findings.size();
         var covered = new BitSet(HashSlot.COUNT);
         for (var shard : view.map().getShardsList()) {
             var twice = SlotRanges.of(shard.getSlotsList());
             twice.and(covered);
             if (!twice.isEmpty()) {
-                problem("%s: slots %s belong to another shard, too"
+                addProblem("%s: slots %s belong to another shard, too"
                         .formatted(shard.getName(), SlotRanges.format(SlotRanges.fromBitSet(twice))));
             }
             covered.or(SlotRanges.of(shard.getSlotsList()));
@@ -342,7 +343,7 @@ public final class Checkup {
         if (covered.cardinality() < HashSlot.COUNT) {
             covered.flip(0, HashSlot.COUNT);
             var free = SlotRanges.fromBitSet(covered);
-            problem(
+            addProblem(
                     "slots %s belong to no shard".formatted(SlotRanges.format(free)),
                     "CLUSTER ADDSLOTSRANGE %s gives them to the master that gets this command. If a master still has keys in"
                                     .formatted(free.stream()
@@ -353,15 +354,15 @@ public final class Checkup {
         reportOkIfNoFindingsSince(before, "all %d slots belong to a shard".formatted(HashSlot.COUNT));
     }
 
-    private void routes() {
+    private void checkRoutes() {
         int before = findings.size();
-        evidence.routes().forEach((id, route) -> {
+        evidence.slotOwnersByNode().forEach((id, route) -> {
             var wrong = new BitSet(HashSlot.COUNT);
             for (var shard : view.map().getShardsList()) {
-                wrong.or(misrouted(shard, route));
+                wrong.or(misroutedSlots(shard, route));
             }
             if (!wrong.isEmpty()) {
-                problem(
+                addProblem(
                         "node %s routes slots %s differently from the map"
                                 .formatted(
                                         view.address(id).displayText(),
@@ -372,7 +373,7 @@ public final class Checkup {
         reportOkIfNoFindingsSince(before, "all nodes route as in the map");
     }
 
-    private static BitSet misrouted(ShardEntry shard, List<String> route) {
+    private static BitSet misroutedSlots(ShardEntry shard, List<String> route) {
         var wrong = new BitSet(HashSlot.COUNT);
         SlotRanges.of(shard.getSlotsList()).stream()
                 .filter(slot -> !route.get(slot).equals(shard.getMaster()))
@@ -381,7 +382,7 @@ public final class Checkup {
     }
 
     /// Reports undone writes, because an operator may want to restore them.
-    private void undoneWrites() {
+    private void checkUndoneWrites() {
         view.statuses().forEach((id, status) -> {
             if (status.getUndoneBytes() > 0) {
                 var file = status.getUndoneFile();
@@ -399,11 +400,11 @@ public final class Checkup {
         });
     }
 
-    private void problem(String text) {
-        problem(text, "");
+    private void addProblem(String text) {
+        addProblem(text, "");
     }
 
-    private void problem(String text, String remedy) {
+    private void addProblem(String text, String remedy) {
         findings.add(new Finding(Kind.PROBLEM, text, remedy));
     }
 

@@ -36,48 +36,48 @@ public final class InfoCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.map(seed.address(), channels), channels);
+            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
             if (options.isJson()) {
                 Json.print(terminal, ClusterJson.of(view));
             } else {
-                print(view);
+                printShards(view);
             }
-            return view.silent().isEmpty() ? 0 : 1;
+            return view.silentNodeErrors().isEmpty() ? 0 : 1;
         }
     }
 
-    private void print(ClusterView view) {
+    private void printShards(ClusterView view) {
         var table = new TextTable("shard", "master", "slots", ">count", ">keys", ">epoch", "replicas");
         for (var shard : view.map().getShardsList()) {
-            table.row(
+            table.addRow(
                     shard.getName(),
-                    address(view, shard.getMaster()),
+                    styledAddress(view, shard.getMaster()),
                     SlotRanges.format(shard.getSlotsList()),
                     SlotRanges.countSlots(shard.getSlotsList()),
-                    keys(view, shard),
+                    keyCountText(view, shard),
                     shard.getEpoch(),
                     String.join(
                             " ",
                             shard.getReplicasList().stream()
-                                    .map(id -> address(view, id))
+                                    .map(id -> styledAddress(view, id))
                                     .toList()));
         }
         table.print(terminal);
-        terminal.line("%s keys in %d shards on %d nodes, map version %d"
+        terminal.printLine("%s keys in %d shards on %d nodes, map version %d"
                 .formatted(
-                        Terminal.figure(view.keys()),
+                        Terminal.formatNumber(view.totalKeys()),
                         view.map().getShardsCount(),
                         view.map().getNodesCount(),
                         view.map().getVersion()));
     }
 
-    private String address(ClusterView view, String id) {
+    private String styledAddress(ClusterView view, String id) {
         String address = view.address(id).displayText();
-        return view.silent().containsKey(id) ? terminal.styled(Style.BAD, address + " (no answer)") : address;
+        return view.silentNodeErrors().containsKey(id) ? terminal.styled(Style.BAD, address + " (no answer)") : address;
     }
 
-    private static String keys(ClusterView view, ShardEntry shard) {
+    private static String keyCountText(ClusterView view, ShardEntry shard) {
         var master = view.status(shard.getMaster());
-        return master == null ? "?" : Terminal.figure(master.getKeys());
+        return master == null ? "?" : Terminal.formatNumber(master.getKeys());
     }
 }

@@ -44,24 +44,24 @@ public final class NodesCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.map(seed.address(), channels), channels);
+            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
             if (options.isJson()) {
-                Json.print(terminal, json(view));
+                Json.print(terminal, toJson(view));
             } else {
-                print(view);
+                printTable(view);
             }
-            return view.silent().isEmpty() ? 0 : 1;
+            return view.silentNodeErrors().isEmpty() ? 0 : 1;
         }
     }
 
-    private void print(ClusterView view) {
+    private void printTable(ClusterView view) {
         var table = new TextTable("id", "address", "shard", "role", "state", ">keys", ">offset", ">lag");
         for (var shard : view.map().getShardsList()) {
-            ClusterView.members(shard).forEach(id -> table.row(cells(view, new Line(view, view.node(id)))));
+            ClusterView.memberIds(shard).forEach(id -> table.addRow(cells(view, new Line(view, view.node(id)))));
         }
         for (var node : view.map().getNodesList()) {
             if (view.shardOf(node.getId()) == null) {
-                table.row(cells(view, new Line(view, node)));
+                table.addRow(cells(view, new Line(view, node)));
             }
         }
         table.print(terminal);
@@ -74,10 +74,10 @@ public final class NodesCommand implements Callable<Integer> {
             HostAndPort.of(line.node).displayText(),
             line.shard(),
             line.role(),
-            terminal.styled(line.style(), line.state()),
-            status == null ? "?" : Terminal.figure(status.getKeys()),
+            terminal.styled(line.style(), line.stateText()),
+            status == null ? "?" : Terminal.formatNumber(status.getKeys()),
             status == null ? "?" : status.getPosition().getOffset(),
-            line.lag() < 0 ? "" : Terminal.figure(line.lag())
+            line.lagBytes() < 0 ? "" : Terminal.formatNumber(line.lagBytes())
         };
     }
 
@@ -98,23 +98,23 @@ public final class NodesCommand implements Callable<Integer> {
         }
 
         boolean isHealthy() {
-            return state().equals("leads") || state().equals("follows");
+            return stateText().equals("leads") || stateText().equals("follows");
         }
 
         /// Whether the node is a connected replica, but so far behind that many writes would be lost if it replaced its
         /// master now.
-        boolean isLate() {
-            return lag() > NodeAlerts.REPLICA_BYTES_MAX;
+        boolean isLagging() {
+            return lagBytes() > NodeAlerts.REPLICA_LAG_BYTES_MAX;
         }
 
         Style style() {
-            return !isHealthy() ? Style.BAD : isLate() ? Style.DOUBTFUL : Style.GOOD;
+            return !isHealthy() ? Style.BAD : isLagging() ? Style.DOUBTFUL : Style.GOOD;
         }
 
-        String state() {
+        String stateText() {
             var status = view.status(node.getId());
             if (status == null) {
-                return "no answer: " + view.silent().get(node.getId());
+                return "no answer: " + view.silentNodeErrors().get(node.getId());
             }
             if (isMaster() && status.getCutOff()) {
                 return "accepts no writes";
@@ -129,7 +129,7 @@ public final class NodesCommand implements Callable<Integer> {
         }
 
         /// Bytes behind the master; −1 if unknown or not applicable.
-        long lag() {
+        long lagBytes() {
             var shard = view.shardOf(node.getId());
             var status = view.status(node.getId());
             var master = shard == null ? null : view.status(shard.getMaster());
@@ -141,7 +141,7 @@ public final class NodesCommand implements Callable<Integer> {
         }
     }
 
-    public static ObjectNode json(ClusterView view) {
+    public static ObjectNode toJson(ClusterView view) {
         var root = Json.object().put("version", view.map().getVersion());
         var nodes = root.putArray("nodes");
         for (var node : view.map().getNodesList()) {
@@ -152,7 +152,7 @@ public final class NodesCommand implements Callable<Integer> {
                     .put("shard", line.shard())
                     .put("role", line.role())
                     .put("ok", line.isHealthy())
-                    .put("state", line.state());
+                    .put("state", line.stateText());
             var status = view.status(node.getId());
             if (status != null) {
                 entry.put("keys", status.getKeys())
@@ -161,8 +161,8 @@ public final class NodesCommand implements Callable<Integer> {
                         .put("durableOffset", status.getDurableOffset())
                         .put("promisedEpoch", status.getPromisedEpoch());
             }
-            if (line.lag() >= 0) {
-                entry.put("lag", line.lag()).put("late", line.isLate());
+            if (line.lagBytes() >= 0) {
+                entry.put("lag", line.lagBytes()).put("late", line.isLagging());
             }
         }
         return root;

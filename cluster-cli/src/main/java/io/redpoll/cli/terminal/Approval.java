@@ -7,21 +7,21 @@ public final class Approval {
     @Option(
             names = {"-y", "--yes", "--cluster-yes"},
             description = "Do not ask for confirmation.")
-    private boolean isGiven;
+    private boolean skipsConfirmation;
 
     /// The same as `--yes`.
-    public static Approval given() {
+    public static Approval alreadyGiven() {
         var approval = new Approval();
-        approval.isGiven = true;
+        approval.skipsConfirmation = true;
         return approval;
     }
 
     /// Asks the question; returns whether the answer is yes. If not, prints that nothing was changed.
-    public boolean isGiven(Terminal terminal, String question) {
-        if (isGiven || terminal.confirms(question)) {
+    public boolean confirm(Terminal terminal, String question) {
+        if (skipsConfirmation || terminal.askForConfirmation(question)) {
             return true;
         }
-        terminal.line("Nothing was changed.");
+        terminal.printLine("Nothing was changed.");
         return false;
     }
 }

@@ -3,7 +3,7 @@ package io.redpoll.cli.terminal;
 /// A task for the end of a command. It also runs if the command is interrupted, for instance by Ctrl-C, in which case
 /// Java does not run `finally` blocks.
 public final class Cleanup implements AutoCloseable {
-    private final Thread atExit = new Thread(this::runAtExit);
+    private final Thread shutdownHook = new Thread(this::runAtExit);
     private Runnable task = () -> {};
 
     /// @param task runs once, on any thread
@@ -15,7 +15,7 @@ public final class Cleanup implements AutoCloseable {
     /// @param task undoes the preparation; runs once, on any thread
     public Cleanup(Runnable preparation, Runnable task) {
         synchronized (this) {
-            Runtime.getRuntime().addShutdownHook(atExit);
+            Runtime.getRuntime().addShutdownHook(shutdownHook);
             try {
                 preparation.run();
             } catch (RuntimeException failed) {
@@ -57,7 +57,7 @@ public final class Cleanup implements AutoCloseable {
 
     private void removeHook() {
         try {
-            Runtime.getRuntime().removeShutdownHook(atExit);
+            Runtime.getRuntime().removeShutdownHook(shutdownHook);
         } catch (IllegalStateException alreadyExiting) {
             // The task has run.
         }

@@ -16,6 +16,6 @@ public final class Json {
     }
 
     public static void print(Terminal terminal, JsonNode node) {
-        terminal.line(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node));
+        terminal.printLine(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsString(node));
     }
 }

@@ -17,18 +17,18 @@ public final class Parallel {
 
     private Parallel() {}
 
-    /// Returns the answers, in the order of `asked`.
+    /// Returns the answers, in the order of `targets`.
     ///
     /// @throws OperatorException with the reason of the first failure
-    public static <T, R> List<R> ask(Collection<T> asked, Function<T, R> question) {
+    public static <T, R> List<R> askAll(Collection<T> targets, Function<T, R> request) {
         var free = new Semaphore(CONCURRENCY_MAX);
         try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
             var pending = new ArrayList<Future<R>>();
-            for (var each : asked) {
+            for (var each : targets) {
                 pending.add(threads.submit(() -> {
                     free.acquire();
                     try {
-                        return question.apply(each);
+                        return request.apply(each);
                     } finally {
                         free.release();
                     }

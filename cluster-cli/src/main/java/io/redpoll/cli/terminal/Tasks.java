@@ -13,7 +13,7 @@ import java.util.concurrent.TimeoutException;
 
 /// Tasks that run in parallel, one thread each, while the operator sees their progress.
 public final class Tasks<T> implements AutoCloseable {
-    private static final long WATCH_MS = 1_000;
+    private static final long PROGRESS_INTERVAL_MS = 1_000;
 
     private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().daemon().name("task-", 0).factory());
@@ -25,26 +25,26 @@ public final class Tasks<T> implements AutoCloseable {
 
     /// Waits for all tasks.
     ///
-    /// @param watch called once a second, and at the end
+    /// @param onProgress called once a second, and at the end
     /// @throws OperatorException with the reason of the first failure
-    public List<T> await(Runnable watch) {
+    public List<T> awaitAll(Runnable onProgress) {
         var results = new ArrayList<T>();
         for (var task : tasks) {
-            results.add(await(task, watch));
+            results.add(awaitTask(task, onProgress));
         }
-        watch.run();
+        onProgress.run();
         return results;
     }
 
-    private T await(Future<T> task, Runnable watch) {
+    private T awaitTask(Future<T> task, Runnable onProgress) {
         while (true) {
             try {
-                return task.get(WATCH_MS, TimeUnit.MILLISECONDS);
+                return task.get(PROGRESS_INTERVAL_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException notYet) {
-                watch.run();
+                onProgress.run();
                 for (var other : tasks) {
                     if (other.state() == Future.State.FAILED) {
-                        return await(other, watch);
+                        return awaitTask(other, onProgress);
                     }
                 }
             } catch (ExecutionException e) {

@@ -19,10 +19,10 @@ public final class Terminal {
         BAD("31"),
         DOUBTFUL("33");
 
-        private final String code;
+        private final String ansiCode;
 
-        Style(String code) {
-            this.code = code;
+        Style(String ansiCode) {
+            this.ansiCode = ansiCode;
         }
     }
 
@@ -30,7 +30,7 @@ public final class Terminal {
     private final PrintWriter err;
     private final BufferedReader in;
     private final boolean isInteractive;
-    private String progress = "";
+    private String progressText = "";
 
     /// @param err the writer for errors, so that they do not mix with output that a script reads
     public Terminal(PrintWriter out, PrintWriter err, Reader in, boolean isInteractive) {
@@ -65,7 +65,7 @@ public final class Terminal {
         return isInteractive;
     }
 
-    public void line(String text) {
+    public void printLine(String text) {
         endProgress();
         out.println(text);
         out.flush();
@@ -78,15 +78,15 @@ public final class Terminal {
     }
 
     public String styled(Style style, String text) {
-        return isInteractive ? "\u001b[" + style.code + "m" + text + "\u001b[0m" : text;
+        return isInteractive ? "\u001b[" + style.ansiCode + "m" + text + "\u001b[0m" : text;
     }
 
     /// Shows the progress: on a terminal in place, otherwise as a new line after each change.
-    public void progress(String text) {
-        if (text.equals(progress)) {
+    public void showProgress(String text) {
+        if (text.equals(progressText)) {
             return;
         }
-        progress = text;
+        progressText = text;
         out.print(isInteractive ? "\r\u001b[K" + text : text + System.lineSeparator());
         out.flush();
     }
@@ -101,21 +101,21 @@ public final class Terminal {
     }
 
     /// Clears the screen for the next table of a live view. Does nothing if the output is not a terminal.
-    public void clear() {
+    public void clearScreen() {
         if (isInteractive) {
             out.print("\u001b[H\u001b[2J");
         }
     }
 
     private void endProgress() {
-        if (!progress.isEmpty() && isInteractive) {
+        if (!progressText.isEmpty() && isInteractive) {
             out.println();
         }
-        progress = "";
+        progressText = "";
     }
 
     /// Asks a question and reads a line. The end of the input counts as no.
-    boolean confirms(String question) {
+    boolean askForConfirmation(String question) {
         out.print(question + " (type 'yes' to accept): ");
         out.flush();
         try {
@@ -127,7 +127,7 @@ public final class Terminal {
     }
 
     /// Formats 18204 as `18,204`.
-    public static String figure(long number) {
+    public static String formatNumber(long number) {
         return String.format(Locale.ROOT, "%,d", number);
     }
 }

@@ -8,8 +8,8 @@ import java.util.Set;
 
 /// Rows under a heading, in columns as wide as their widest cell. Colour codes do not count towards the width.
 public final class TextTable {
-    private final List<String> heading;
-    private final Set<Integer> rightAligned;
+    private final List<String> columnNames;
+    private final Set<Integer> rightAlignedColumns;
     private final List<List<String>> rows = new ArrayList<>();
 
     /// @param heading column names; a column whose name begins with `>` is aligned to the right, for numbers
@@ -23,11 +23,11 @@ public final class TextTable {
                 right.add(column);
             }
         }
-        this.heading = List.copyOf(names);
-        this.rightAligned = Set.copyOf(right);
+        this.columnNames = List.copyOf(names);
+        this.rightAlignedColumns = Set.copyOf(right);
     }
 
-    public void row(Object... cells) {
+    public void addRow(Object... cells) {
         var row = new ArrayList<String>();
         for (Object cell : cells) {
             row.add(String.valueOf(cell));
@@ -36,24 +36,24 @@ public final class TextTable {
     }
 
     public void print(Terminal terminal) {
-        var widths = new int[heading.size()];
+        var widths = new int[columnNames.size()];
         for (int column = 0; column < widths.length; column++) {
-            widths[column] = heading.get(column).length();
+            widths[column] = columnNames.get(column).length();
             for (var row : rows) {
                 widths[column] = Math.max(widths[column], visibleWidth(row.get(column)));
             }
         }
-        terminal.line(terminal.styled(Style.BOLD, line(heading, widths)));
+        terminal.printLine(terminal.styled(Style.BOLD, formatRow(columnNames, widths)));
         for (var row : rows) {
-            terminal.line(line(row, widths));
+            terminal.printLine(formatRow(row, widths));
         }
     }
 
-    private String line(List<String> cells, int[] widths) {
+    private String formatRow(List<String> cells, int[] widths) {
         var line = new StringBuilder();
         for (int column = 0; column < cells.size(); column++) {
             String padding = " ".repeat(widths[column] - visibleWidth(cells.get(column)));
-            boolean isRight = rightAligned.contains(column);
+            boolean isRight = rightAlignedColumns.contains(column);
             line.append(isRight ? padding : "").append(cells.get(column)).append(isRight ? "" : padding);
             line.append(column < cells.size() - 1 ? "  " : "");
         }

@@ -38,7 +38,7 @@ class ActivityStatsTest {
         var fast = List.of("calls", 3L, "histogram_usec", List.of(1L, 2L, 8L, 3L));
         assertEquals(
                 Map.of(1L, 2L, 8L, 1L),
-                Counters.latencies(List.of("info", slow, "get", fast, "latency|histogram", slow)));
+                Counters.parseLatencyHistogram(List.of("info", slow, "get", fast, "latency|histogram", slow)));
     }
 
     @Test
@@ -48,7 +48,7 @@ class ActivityStatsTest {
     }
 
     @Test
-    void severalNodesAddUpButTheSlowestCounts() {
+    void ratesOfNodesAreSummedAndTheHighestLatencyIsUsed() {
         var fast = ActivityStats.between(counters(1, "a", 0, Map.of()), counters(2, "a", 10, Map.of(8L, 10L)));
         var slow = ActivityStats.between(counters(1, "b", 0, Map.of()), counters(2, "b", 10, Map.of(99L, 10L)));
         var both = fast.plus(slow);

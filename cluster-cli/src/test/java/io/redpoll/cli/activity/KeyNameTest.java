@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class KeyNameTest {
     private static String shown(String text) {
-        return KeyName.shown(text.getBytes(UTF_8));
+        return KeyName.displayText(text.getBytes(UTF_8));
     }
 
     @Test
@@ -18,7 +18,7 @@ class KeyNameTest {
 
     @Test
     void binaryNamesAreEscaped() {
-        assertEquals("\"\\x00\\xff\\\"a\\\\\"", KeyName.shown(new byte[] {0, -1, '"', 'a', '\\'}));
+        assertEquals("\"\\x00\\xff\\\"a\\\\\"", KeyName.displayText(new byte[] {0, -1, '"', 'a', '\\'}));
     }
 
     @Test
@@ -27,8 +27,8 @@ class KeyNameTest {
     }
 
     @Test
-    void anIdGivesTheSameKeyBack() {
+    void keyRoundTripsThroughItsId() {
         var key = new byte[] {0, -1, '?', '/', 62};
-        assertArrayEquals(key, KeyName.ofId(KeyName.of(key).id()));
+        assertArrayEquals(key, KeyName.decodeId(KeyName.of(key).id()));
     }
 }

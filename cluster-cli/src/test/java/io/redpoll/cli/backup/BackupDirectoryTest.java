@@ -41,15 +41,15 @@ class BackupDirectoryTest {
     private BackupDirectory directory;
 
     @BeforeEach
-    void make() {
+    void createDirectory() {
         directory = new BackupDirectory(path.resolve("backup"));
-        directory.make();
+        directory.create();
     }
 
     private void write() throws IOException {
         try (var file = directory.begin(FILE)) {
             file.write(ByteBuffer.wrap(RDB));
-            directory.finish(FILE, file);
+            directory.commitTempFile(FILE, file);
         }
     }
 
@@ -65,9 +65,9 @@ class BackupDirectoryTest {
     @Test
     void backupCanBeReadBack() throws IOException {
         write();
-        var manifest = manifest(BackupManifest.FORMAT, shard(2, ""));
+        var manifest = manifest(BackupManifest.FORMAT_VERSION, shard(2, ""));
         directory.write(manifest);
-        assertEquals(manifest, directory.manifest());
+        assertEquals(manifest, directory.readManifest());
         directory.verify(manifest.shards().getFirst());
         try (var files = Files.list(directory.file(""))) {
             assertEquals(2, files.count(), "nothing unfinished is left");
@@ -77,48 +77,48 @@ class BackupDirectoryTest {
     @Test
     void aManifestOfAnEarlierVersionNamesNoCopies() throws IOException {
         write();
-        var manifest = manifest(BackupManifest.FORMAT, shard(2, ""));
+        var manifest = manifest(BackupManifest.FORMAT_VERSION, shard(2, ""));
         directory.write(manifest);
         assertFalse(Files.readString(directory.file("manifest.json")).contains("copies"));
-        assertEquals(manifest, directory.manifest());
+        assertEquals(manifest, directory.readManifest());
     }
 
     /// Slot 15495, the slot of the key `a`, is moving to this shard or has moved away from it.
     @Test
     void copiesOfOtherShardsAreNotRestored() throws IOException {
         write();
-        directory.write(manifest(BackupManifest.FORMAT, shard(2, "7 15000-15500")));
+        directory.write(manifest(BackupManifest.FORMAT_VERSION, shard(2, "7 15000-15500")));
         var shown = new ArrayList<String>();
-        directory.read(directory.manifest().shards().getFirst(), _ -> true, show(shown, new ArrayList<>()));
+        directory.readShard(directory.readManifest().shards().getFirst(), _ -> true, show(shown, new ArrayList<>()));
         assertEquals(List.of("lib", "b 0"), shown);
     }
 
     @Test
     void directoryWithoutAManifestIsRefused() throws IOException {
         write();
-        var refused = assertThrows(OperatorException.class, directory::manifest);
+        var refused = assertThrows(OperatorException.class, directory::readManifest);
         assertTrue(String.valueOf(refused.getMessage()).contains("no complete backup"));
         for (var damaged : List.of("", "1", "{\"format\": 1}", "{\"format\": 1, \"shards\": [1, {}]}")) {
             Files.writeString(directory.file("manifest.json"), damaged);
-            assertThrows(OperatorException.class, directory::manifest, damaged);
+            assertThrows(OperatorException.class, directory::readManifest, damaged);
         }
     }
 
     @Test
     void aManifestWithImpossibleSlotsIsDamaged() throws IOException {
         write();
-        directory.write(manifest(BackupManifest.FORMAT, shard(2, "7-8")));
+        directory.write(manifest(BackupManifest.FORMAT_VERSION, shard(2, "7-8")));
         var text = Files.readString(directory.file("manifest.json"));
         for (var slots : List.of("8-7", "16384", "-1", "7-", "1-2-3", "7  8", "x")) {
             Files.writeString(directory.file("manifest.json"), text.replace("7-8", slots));
-            assertThrows(OperatorException.class, directory::manifest, slots);
+            assertThrows(OperatorException.class, directory::readManifest, slots);
         }
     }
 
     @Test
-    void aLaterFormatIsRefused() {
-        directory.write(manifest(BackupManifest.FORMAT + 1));
-        assertThrows(OperatorException.class, directory::manifest);
+    void newerFormatVersionIsRefused() {
+        directory.write(manifest(BackupManifest.FORMAT_VERSION + 1));
+        assertThrows(OperatorException.class, directory::readManifest);
     }
 
     @Test
@@ -143,16 +143,16 @@ class BackupDirectoryTest {
     void truncatedFileIsReportedAsDamaged() throws IOException {
         for (int length = 0; length < RDB.length; length++) {
             Files.write(directory.file(FILE), Arrays.copyOf(RDB, length));
-            assertThrows(OperatorException.class, () -> directory.contents(FILE));
+            assertThrows(OperatorException.class, () -> directory.countContents(FILE));
         }
     }
 
     @Test
     void nonEmptyDirectoryIsRefused() throws IOException {
         write();
-        assertThrows(OperatorException.class, directory::make);
-        directory.remove();
-        directory.make();
+        assertThrows(OperatorException.class, directory::create);
+        directory.removeFiles();
+        directory.create();
     }
 
     @Test
@@ -160,7 +160,7 @@ class BackupDirectoryTest {
         write();
         var shown = new ArrayList<String>();
         var payloads = new ArrayList<byte[]>();
-        directory.read(FILE, show(shown, payloads));
+        directory.readFile(FILE, show(shown, payloads));
         assertEquals(List.of("lib", "a 2", "b 0"), shown);
         assertArrayEquals(DUMP_OF_ONE, payloads.getFirst());
     }
@@ -168,12 +168,12 @@ class BackupDirectoryTest {
     private static RdbFile.Visitor show(List<String> shown, List<byte[]> payloads) {
         return new RdbFile.Visitor() {
             @Override
-            public void library(byte[] text) {
+            public void onLibrary(byte[] text) {
                 shown.add(new String(text, ISO_8859_1));
             }
 
             @Override
-            public void entry(RdbFile.Entry entry) {
+            public void onEntry(RdbFile.Entry entry) {
                 shown.add(new String(entry.key(), ISO_8859_1) + " " + entry.expiresAtMs());
                 var payload = new ByteArrayOutputStream();
                 assertDoesNotThrow(() -> entry.writePayload(payload));

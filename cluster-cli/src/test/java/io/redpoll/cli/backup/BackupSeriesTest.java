@@ -23,10 +23,10 @@ class BackupSeriesTest {
 
     private Path backUp(int day) {
         var series = series(day);
-        var directory = new BackupDirectory(series.unfinished());
-        directory.make();
-        directory.write(new BackupManifest(BackupManifest.FORMAT, "x", "2026", 3, 1.5, List.of()));
-        return series.finish();
+        var directory = new BackupDirectory(series.unfinishedDirectory());
+        directory.create();
+        directory.write(new BackupManifest(BackupManifest.FORMAT_VERSION, "x", "2026", 3, 1.5, List.of()));
+        return series.renameToFinalName();
     }
 
     @Test

@@ -15,7 +15,7 @@ class ClientListTest {
     }
 
     @Test
-    void anApplicationWithMostConnectionsIsFirstAndTheBusiestOneIsShown() {
+    void applicationsAreSortedByConnectionsAndShowTheBusiest() {
         var before = new StringBuilder();
         for (int id = 0; id < 200; id++) {
             before.append(line(id, "10.0.1." + id, 0)).append(line(1000 + id, "10.0.1." + id, 0));
@@ -24,7 +24,7 @@ class ClientListTest {
         for (int id = 10_000; id < 20_000; id++) {
             now.append(line(id, "flood", 1));
         }
-        var shown = ClientList.json(
+        var shown = ClientList.toJson(
                 List.of(Reading.of(NODE, 0, before.toString())),
                 List.of(Reading.of(NODE, 2_000_000_000, now.toString())));
         assertEquals(10_401, shown.get("total").asInt());

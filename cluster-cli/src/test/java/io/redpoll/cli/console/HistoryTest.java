@@ -17,7 +17,7 @@ class HistoryTest {
         for (int node = 0; node < operations.length; node++) {
             activities.put("n" + node, new ActivityStats(Map.of(Metric.OPERATIONS, operations[node]), Map.of()));
         }
-        history.add(second * 1000L, activities);
+        history.addSample(second * 1000L, activities);
     }
 
     @Test
@@ -25,7 +25,7 @@ class HistoryTest {
         for (int second = 1; second <= 5; second++) {
             add(second, second * 10);
         }
-        var samples = history.since(0, List.of("n0"));
+        var samples = history.samplesSince(0, List.of("n0"));
         assertEquals("[3,4,5]", samples.get("time").toString());
         assertEquals("[30.0,40.0,50.0]", samples.get("operations").toString());
     }
@@ -33,11 +33,13 @@ class HistoryTest {
     @Test
     void aNodeThatIsTooSlowToAnswerIsNotIdle() {
         add(1, 1, 2);
-        history.add(
+        history.addSample(
                 2000, Map.of("n0", new ActivityStats(Map.of(Metric.P99, 5.0), Map.of()), "n1", ActivityStats.UNKNOWN));
         assertEquals(
-                "[0.0,null]", history.since(0, List.of("n0", "n1")).get("p99").toString());
-        assertEquals("[0.0,5.0]", history.since(0, List.of("n0")).get("p99").toString());
+                "[0.0,null]",
+                history.samplesSince(0, List.of("n0", "n1")).get("p99").toString());
+        assertEquals(
+                "[0.0,5.0]", history.samplesSince(0, List.of("n0")).get("p99").toString());
     }
 
     @Test
@@ -49,9 +51,9 @@ class HistoryTest {
             activities.put("n" + node, new ActivityStats(Map.of(Metric.OPERATIONS, 2.0), Map.of()));
         }
         for (int i = 0; i < samples + 10; i++) {
-            day.add(i * 20_000L, activities);
+            day.addSample(i * 20_000L, activities);
         }
-        var operations = day.since(0, activities.keySet()).get("operations");
+        var operations = day.samplesSince(0, activities.keySet()).get("operations");
         assertEquals(samples, operations.size());
         assertEquals(200, operations.get(0).asInt());
     }
@@ -62,7 +64,7 @@ class HistoryTest {
         add(2, 3); // the second node does not answer
         assertEquals(
                 "[3.0,3.0]",
-                history.since(0, List.of("n0", "n1")).get("operations").toString());
-        assertEquals("[2]", history.since(1, List.of("n0")).get("time").toString());
+                history.samplesSince(0, List.of("n0", "n1")).get("operations").toString());
+        assertEquals("[2]", history.samplesSince(1, List.of("n0")).get("time").toString());
     }
 }

@@ -6,10 +6,10 @@ import org.junit.jupiter.api.Test;
 
 class KeyBrowserTest {
     @Test
-    void onlyAStarMakesAPattern() {
-        assertEquals("user:*", KeyBrowser.pattern("user:"));
-        assertEquals("user\\[1\\]*", KeyBrowser.pattern("user[1]"));
-        assertEquals("why\\?\\\\*", KeyBrowser.pattern("why?\\"));
-        assertEquals("*:[12]", KeyBrowser.pattern("*:[12]"));
+    void searchIsAPatternOnlyIfItContainsAStar() {
+        assertEquals("user:*", KeyBrowser.toScanPattern("user:"));
+        assertEquals("user\\[1\\]*", KeyBrowser.toScanPattern("user[1]"));
+        assertEquals("why\\?\\\\*", KeyBrowser.toScanPattern("why?\\"));
+        assertEquals("*:[12]", KeyBrowser.toScanPattern("*:[12]"));
     }
 }

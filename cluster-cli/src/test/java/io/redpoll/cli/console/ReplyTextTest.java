@@ -17,7 +17,7 @@ class ReplyTextTest {
     }
 
     @Test
-    void aReplyLooksAsInRedisCli() throws IOException {
+    void replyFormatMatchesRedisCli() throws IOException {
         var reader = reader("*4|$2|ä|*2|:1|$-1|*0|-ERR no|");
         assertEquals("""
                 1) "ä"
@@ -29,7 +29,7 @@ class ReplyTextTest {
     }
 
     @Test
-    void lengthsInAReplyDoNotDecideHowMuchIsRead() throws IOException {
+    void declaredLengthsInAReplyAreNotTrusted() throws IOException {
         for (var reply : new String[] {
             "$4000000000|" + "x".repeat(1000), "*4000000000|" + "$0||".repeat(1000), "*1|".repeat(1000)
         }) {

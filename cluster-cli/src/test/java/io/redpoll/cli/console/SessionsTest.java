@@ -95,9 +95,9 @@ class SessionsTest {
     }
 
     private static ObjectNode await(Session session, Predicate<ObjectNode> wanted) throws InterruptedException {
-        var state = session.monitor.next(0);
+        var state = session.monitor.awaitNextState(0);
         while (!wanted.test(state.json())) {
-            state = session.monitor.next(state.number());
+            state = session.monitor.awaitNextState(state.sequenceNumber());
         }
         return state.json();
     }
@@ -108,7 +108,7 @@ class SessionsTest {
         var first = Objects.requireNonNull(sessions.find(id));
         await(first, state -> state.path("version").asInt(0) == 1);
         sessions.logOut(id);
-        assertThrows(OperatorException.class, first::use);
+        assertThrows(OperatorException.class, first::markUsed);
         promote(other, one);
 
         var state = await(logIn("default", ""), now -> now.path("version").asInt(0) == 2);
@@ -129,12 +129,12 @@ class SessionsTest {
     @Test
     void aDeletedUserIsLoggedOut() throws InterruptedException {
         var id = sessions.logIn("reader", PASSWORD);
-        sessions.endInvalid();
+        sessions.endInvalidSessions();
         assertNotNull(sessions.find(id));
 
         one.onCommand = words -> new FakeResp.Refusal("WRONGPASS invalid username-password pair or user is disabled.");
         other.onCommand = one.onCommand;
-        sessions.endInvalid();
+        sessions.endInvalidSessions();
         assertNull(sessions.find(id));
     }
 

@@ -34,7 +34,7 @@ class ProducerIdsTest {
         var words = Arrays.stream(command.split(" ", -1))
                 .map(word -> word.getBytes(US_ASCII))
                 .toArray(byte[][]::new);
-        var left = Arrays.stream(ProducerIds.removed(words))
+        var left = Arrays.stream(ProducerIds.removeIdmpOption(words))
                 .map(word -> new String(word, US_ASCII))
                 .collect(Collectors.joining(" "));
         assertEquals(expected, left);

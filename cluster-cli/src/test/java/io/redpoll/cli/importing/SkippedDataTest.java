@@ -7,14 +7,14 @@ import org.junit.jupiter.api.Test;
 
 class SkippedDataTest {
     @Test
-    void bloomCommandsAreSkippedAfterAFilterOfValkey() {
+    void bloomCommandsAreSkippedAfterAValkeyBloomFilter() {
         var skipped = new SkippedData();
         skipped.addModuleData("ReJSON-RL");
-        assertFalse(skipped.affects("bf.add"));
+        assertFalse(skipped.mustSkipCommand("bf.add"));
 
         skipped.addModuleData("bloomfltr");
 
-        assertTrue(skipped.affects("bf.add"));
-        assertFalse(skipped.affects("set"));
+        assertTrue(skipped.mustSkipCommand("bf.add"));
+        assertFalse(skipped.mustSkipCommand("set"));
     }
 }

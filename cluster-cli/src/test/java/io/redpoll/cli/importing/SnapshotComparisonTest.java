@@ -36,7 +36,7 @@ class SnapshotComparisonTest {
                 false,
                 0);
         comparison.run();
-        assertEquals(List.of(), comparison.shown());
-        assertEquals(1, comparison.compared());
+        assertEquals(List.of(), comparison.differenceLines());
+        assertEquals(1, comparison.comparedKeyCount());
     }
 }

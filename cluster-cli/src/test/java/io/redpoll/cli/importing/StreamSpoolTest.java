@@ -34,7 +34,7 @@ class StreamSpoolTest {
                 spool.read(read, 0);
             }
             assertEquals(0, spool.read(ByteBuffer.allocate(1), 1));
-            assertEquals(written.length, spool.written());
+            assertEquals(written.length, spool.writtenBytes());
         }
         assertArrayEquals(written, read.array(), "seed " + seed);
         try (var files = Files.list(directory)) {

@@ -40,7 +40,7 @@ class LayoutTest {
     }
 
     @Test
-    void aNodeLeftOverBecomesOneMoreReplica() {
+    void leftoverNodeBecomesAnExtraReplica() {
         assertEquals(
                 "h:1<h:4,h:7 h:2<h:5 h:3<h:6",
                 text(Layout.of(nodes("h:1", "h:2", "h:3", "h:4", "h:5", "h:6", "h:7"), 1)));

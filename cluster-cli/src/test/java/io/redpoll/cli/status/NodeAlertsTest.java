@@ -64,7 +64,7 @@ class NodeAlertsTest {
     }
 
     @Test
-    void aReplicaThatFollowsTooSlowlyIsReported() {
+    void laggingReplicaIsReported() {
         assertEquals(
                 List.of(
                         "node h:1 has a replica that is 12 s behind: ::1:2",
@@ -78,15 +78,15 @@ class NodeAlertsTest {
     }
 
     @Test
-    void prometheusHasTheSameLimits() throws IOException {
+    void thresholdsMatchThePrometheusAlerts() throws IOException {
         var alerts = Files.readString(Path.of("../deploy/monitoring/alerts.yaml"));
         var limits = Map.of(
-                "RedpollMemoryFull", NodeAlerts.MEMORY_MAX,
-                "RedpollNearKill", NodeAlerts.SYSTEM_MEMORY_MAX,
-                "RedpollTooManyConnections", NodeAlerts.CONNECTIONS_MAX,
-                "RedpollReplicaBehind", (double) NodeAlerts.REPLICA_SECONDS_MAX,
-                "RedpollDiskNearlyFull", NodeAlerts.DISK_FREE_MIN,
-                "RedpollCertificateExpires", (double) NodeAlerts.CERTIFICATE_SECONDS_MIN);
+                "RedpollMemoryFull", NodeAlerts.MEMORY_RATIO_MAX,
+                "RedpollNearKill", NodeAlerts.SYSTEM_MEMORY_RATIO_MAX,
+                "RedpollTooManyConnections", NodeAlerts.CONNECTIONS_RATIO_MAX,
+                "RedpollReplicaBehind", (double) NodeAlerts.REPLICA_LAG_SECONDS_MAX,
+                "RedpollDiskNearlyFull", NodeAlerts.DISK_FREE_RATIO_MIN,
+                "RedpollCertificateExpires", (double) NodeAlerts.CERT_VALIDITY_SECONDS_MIN);
         limits.forEach((name, limit) -> {
             var rule = Pattern.compile("alert: " + name + "\\s+(?:#.*\\s+)?expr:[^:]*? [<>] ([0-9.]+)\\s*\\n")
                     .matcher(alerts);

@@ -14,7 +14,7 @@ public final class AofRollback {
         public void command(int db, Slice[] arguments, int count) {}
 
         @Override
-        public long snapshot(Path path, long address, long size) {
+        public long loadSnapshot(Path path, long address, long size) {
             return size;
         }
     };
@@ -62,7 +62,7 @@ public final class AofRollback {
     private void saveRemovedRecords(Path saved, Manifest manifest, CutSearch.Place place) throws IOException {
         var temporaryPath = saved.resolveSibling(Manifest.TEMPORARY_PREFIX + saved.getFileName());
         disk.delete(temporaryPath);
-        try (var out = disk.append(temporaryPath)) {
+        try (var out = disk.openForAppend(temporaryPath)) {
             var db = Integer.toString(place.db());
             out.writeAll("*2\r\n$6\r\nSELECT\r\n$%d\r\n%s\r\n".formatted(db.length(), db));
             int first = manifest.increments().indexOf(place.file());

@@ -159,7 +159,7 @@ public final class AofTruncatedCopy {
     }
 
     private void copy(Manifest.Entry file, long bytes, String lastLine) throws IOException {
-        try (var out = disk.append(targetConfig.appendDirectoryPath().resolve(file.name()))) {
+        try (var out = disk.openForAppend(targetConfig.appendDirectoryPath().resolve(file.name()))) {
             disk.copy(sourceConfig.appendDirectoryPath().resolve(file.name()), 0, bytes, out);
             out.writeAll(lastLine);
             out.sync();

@@ -64,7 +64,7 @@ public final class AofUpgrade {
         disk.createDirectories(config.appendDirectoryPath());
         var to = config.appendDirectoryPath().resolve(rdbPath.getFileName());
         disk.delete(to);
-        try (var file = disk.append(to)) {
+        try (var file = disk.openForAppend(to)) {
             disk.copy(rdbPath, 0, Long.MAX_VALUE, file);
             file.sync();
         } catch (IOException failed) {

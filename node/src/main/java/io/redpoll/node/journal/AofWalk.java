@@ -200,7 +200,7 @@ final class AofWalk {
 
     private long readSnapshot() throws IOException {
         try {
-            return visitor.snapshot(filePath, fileAddress, fileBytes);
+            return visitor.loadSnapshot(filePath, fileAddress, fileBytes);
         } catch (IOException e) {
             if (manifest.increments().isEmpty()) {
                 throw e; // an RDB file that has only just become the base
@@ -783,8 +783,8 @@ final class AofWalk {
             }
 
             @Override
-            public long snapshot(Path path, long address, long size) throws IOException {
-                return sink.snapshot(path, address, size);
+            public long loadSnapshot(Path path, long address, long size) throws IOException {
+                return sink.loadSnapshot(path, address, size);
             }
 
             @Override

@@ -549,7 +549,7 @@ public final class AofWriter implements AutoCloseable {
         var entry = files.nextIncrement();
         var fresh = files.temporaryPathOf(entry);
         disk.delete(fresh);
-        var file = retryWhileDiskIsFull(() -> disk.append(fresh));
+        var file = retryWhileDiskIsFull(() -> disk.openForAppend(fresh));
         var increment =
                 IncrementalAofFile.create(file, entry, position, epochs.before(position), batch, this::awaitDiskSpace);
         isWaitingForDiskSpace = false;

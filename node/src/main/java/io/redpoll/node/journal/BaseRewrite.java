@@ -105,7 +105,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
         if (out == null) {
             disk.delete(temporaryPath);
             // On the heap, because the memory of an old direct buffer is freed only by a full garbage collection.
-            out = new Output(disk.append(temporaryPath), ByteBuffer.allocate(BUFFER_BYTES));
+            out = new Output(disk.openForAppend(temporaryPath), ByteBuffer.allocate(BUFFER_BYTES));
             output = out;
             if (!isRdb) {
                 out.buffer().put(ascii(Annotation.baseLine(offset, epochs.epoch())));

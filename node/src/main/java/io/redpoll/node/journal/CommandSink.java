@@ -29,7 +29,7 @@ public interface CommandSink {
     /// @param address the address of the snapshot; other data may follow it
     /// @return the size of the snapshot in bytes
     /// @throws IOException if it cannot be loaded
-    default long snapshot(Path path, long address, long size) throws IOException {
+    default long loadSnapshot(Path path, long address, long size) throws IOException {
         throw new JournalException(path + " is an RDB file, which is not supported here");
     }
 

@@ -108,7 +108,7 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     @Override
-    public long snapshot(Path path, long address, long size) throws IOException {
-        return sink.snapshot(path, address, size);
+    public long loadSnapshot(Path path, long address, long size) throws IOException {
+        return sink.loadSnapshot(path, address, size);
     }
 }

@@ -32,13 +32,13 @@ public interface Disk {
     void createDirectories(Path directory) throws IOException;
 
     /// Opens for writing at the end; creates an empty file if there is none.
-    DiskFile append(Path path) throws IOException;
+    DiskFile openForAppend(Path path) throws IOException;
 
     /// Creates an empty file that will be renamed to `replaced`, and that backup programs may read: it has the mode of
     /// that file, or else 640. All other files are for their owner alone.
     default DiskFile createForBackup(Path path, Path replaced) throws IOException {
         delete(path);
-        return append(path);
+        return openForAppend(path);
     }
 
     /// Maps the whole file for reading, until the arena is closed.
@@ -66,7 +66,7 @@ public interface Disk {
         var directory = path.resolveSibling("");
         var temporaryPath = path.resolveSibling("temp-" + path.getFileName());
         delete(temporaryPath);
-        try (var file = append(temporaryPath)) {
+        try (var file = openForAppend(temporaryPath)) {
             file.writeAll(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
             file.sync();
         }
@@ -83,7 +83,7 @@ public interface Disk {
     default void truncateAndAppend(Path path, long bytes, String line) throws IOException {
         truncate(path, bytes);
         if (!line.isEmpty()) {
-            try (var file = append(path)) {
+            try (var file = openForAppend(path)) {
                 file.writeAll(line);
                 syncOrTruncate(file, path, bytes);
             }

@@ -15,8 +15,8 @@ public abstract class ForwardingDisk implements Disk {
     }
 
     @Override
-    public DiskFile append(Path path) throws IOException {
-        return delegate.append(path);
+    public DiskFile openForAppend(Path path) throws IOException {
+        return delegate.openForAppend(path);
     }
 
     @Override

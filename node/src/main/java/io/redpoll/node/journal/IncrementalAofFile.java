@@ -24,7 +24,7 @@ final class IncrementalAofFile {
     /// Continues a file that was loaded. First makes sure that the loaded data is on disk.
     static IncrementalAofFile reopen(Disk disk, Path directory, Manifest.Entry entry, int crc) throws IOException {
         var path = directory.resolve(entry.name());
-        var file = disk.append(path);
+        var file = disk.openForAppend(path);
         file.sync();
         return new IncrementalAofFile(entry, file, disk.size(path), crc);
     }

@@ -28,11 +28,11 @@ public final class ReservingDisk extends ForwardingDisk {
     }
 
     @Override
-    public DiskFile append(Path path) throws IOException {
+    public DiskFile openForAppend(Path path) throws IOException {
         if (!Manifest.isIncrement(path)) {
-            return super.append(path);
+            return super.openForAppend(path);
         }
-        return new Increment(retryUsingReserve(() -> super.append(path)), reserve);
+        return new Increment(retryUsingReserve(() -> super.openForAppend(path)), reserve);
     }
 
     @Override

@@ -47,7 +47,7 @@ final class SystemDisk implements Disk {
     }
 
     @Override
-    public DiskFile append(Path path) throws IOException {
+    public DiskFile openForAppend(Path path) throws IOException {
         return new OpenFile(PrivateFiles.open(
                 path, StandardOpenOption.WRITE, StandardOpenOption.CREATE, StandardOpenOption.APPEND));
     }

@@ -20,8 +20,8 @@ public final class TimedDisk extends ForwardingDisk {
     }
 
     @Override
-    public DiskFile append(Path path) throws IOException {
-        var file = super.append(path);
+    public DiskFile openForAppend(Path path) throws IOException {
+        var file = super.openForAppend(path);
         return Manifest.isIncrement(path) ? new TimedFile(file) : file;
     }
 

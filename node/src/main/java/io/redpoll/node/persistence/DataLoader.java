@@ -179,7 +179,7 @@ public final class DataLoader {
                 }
 
                 @Override
-                public long snapshot(Path path, long address, long size) throws IOException {
+                public long loadSnapshot(Path path, long address, long size) throws IOException {
                     // Expired keys are loaded, too: the commands after the snapshot may use them, and those commands
                     // include the deletion of these keys.
                     return loadRdb(path, address, size, into, false);

@@ -22,7 +22,7 @@ public final class ReceivedCommands implements AutoCloseable {
         this.disk = disk;
         this.path = path;
         disk.delete(path);
-        this.file = disk.append(path);
+        this.file = disk.openForAppend(path);
     }
 
     /// Selects database 0 for the commands that follow.

@@ -24,10 +24,10 @@ public final class RdbFile implements AutoCloseable {
     /// Receives the contents of a file, in their order.
     public interface Visitor {
         /// The source text of a library of functions.
-        void library(byte[] text);
+        void onLibrary(byte[] text);
 
         /// A key and its value, valid until the next one.
-        void entry(Entry entry);
+        void onEntry(Entry entry);
 
         /// Called for a key or other data that only a Redis module can read.
         ///
@@ -195,7 +195,7 @@ public final class RdbFile implements AutoCloseable {
                         reader.skipString();
                         reader.skipString();
                     }
-                    case RdbOpcode.FUNCTION -> visitor.library(reader.readLibrarySource());
+                    case RdbOpcode.FUNCTION -> visitor.onLibrary(reader.readLibrarySource());
                     case RdbOpcode.SLOT_INFO -> {
                         reader.readCount();
                         reader.readCount();
@@ -205,7 +205,7 @@ public final class RdbFile implements AutoCloseable {
                     case RdbOpcode.FUNCTION_PRE_GA -> throw new RdbException("it contains data that no node can load");
                     default -> {
                         if (entry.read(code)) {
-                            visitor.entry(entry);
+                            visitor.onEntry(entry);
                         } else {
                             skipModuleData(reader, visitor);
                         }

@@ -141,7 +141,7 @@ final class RoleChanges {
             masterLinks.stop();
             try (var buffer = new ReassemblyBuffer();
                     var emptySync = new FullSync(data, 0, EpochTable.EMPTY, buffer, 0, () -> false)) {
-                emptySync.replace();
+                emptySync.replaceData();
             }
             identity.leaveShard();
             masterLinks.setCaughtUp(false);

@@ -88,7 +88,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public long keys() {
+    public long keyCount() {
         return data.keyCount();
     }
 
@@ -111,7 +111,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void caughtUp(boolean isCaughtUp) {
+    public void setCaughtUp(boolean isCaughtUp) {
         masterLinks.setCaughtUp(isCaughtUp);
     }
 
@@ -124,7 +124,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void promised() {
+    public void onEpochPromised() {
         pauseWhileMasterUnknown();
     }
 
@@ -135,7 +135,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void masterPeriodEnded(long masterPeriod, String reason) {
+    public void onMasterPeriodEnded(long masterPeriod, String reason) {
         replyGates.onSteppedDown(masterPeriod);
         replicas.endAll("the master stepped down: " + reason);
         replicaWaits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
@@ -144,14 +144,14 @@ final class RoleEffects implements ShardRole.Effects {
 
     /// Disconnects the clients of a replica before it serves as the master, so that its new clients stay connected.
     @Override
-    public void elected() {
+    public void onElected() {
         if (lastMaster != null) {
             disconnectClients();
         }
     }
 
     @Override
-    public void beforeEpoch(long epoch) throws IOException {
+    public void beforeEpochBegins(long epoch) throws IOException {
         data.recovery().missingWrites().beforeBecomingMaster();
         if (data.recovery().missingWrites().hasAny()) {
             psyncReplicas.endStream(MISSING_WRITE_REASON);
@@ -166,7 +166,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void epochBegan() {
+    public void onEpochBegun() {
         replicas.beginEpoch();
         servingChecks.restartGracePeriod();
         boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
@@ -183,7 +183,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void becameMaster() {
+    public void onBecameMaster() {
         lastMaster = null;
         data.keyWaits().resumeAll();
         failoverPause.onMasterKnown();
@@ -195,7 +195,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void masterAssigned(Master target) {
+    public void onMasterAssigned(Master target) {
         if (lastMaster == null || !lastMaster.hasSameAddress(target)) {
             disconnectClients();
         }

@@ -131,7 +131,7 @@ final class StandaloneRole {
                 || (loaded != null && loaded.isOutdated())
                 || (hasSentinels() && beginsWithRdbFile(loaded));
         if (isOld) {
-            effects.caughtUp(false);
+            effects.setCaughtUp(false);
         }
         if (needsElection(loaded, isOld, strict)) {
             LOG.log(

@@ -148,12 +148,12 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     @Override
-    public void conditionMet() {
+    public void onConditionMet() {
         loop.execute(this::resumeAfterConditionMet);
     }
 
     @Override
-    public void replyLost() {
+    public void onReplyLost() {
         channel.close();
     }
 

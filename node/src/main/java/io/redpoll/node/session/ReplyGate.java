@@ -34,10 +34,10 @@ public interface ReplyGate {
     /// The holder of a reply that waits for a [Condition]. Its methods are called on any thread, and must not block.
     interface Waiter {
         /// Called when the reply may be sent.
-        void conditionMet();
+        void onConditionMet();
 
         /// Called instead if another node may take over without the data that the reply depends on. The reply must
         /// never be sent.
-        void replyLost();
+        void onReplyLost();
     }
 }

@@ -29,13 +29,13 @@ public final class Feed implements Quorum.Member {
 
     /// The rest of the master.
     public interface Node {
-        long keys();
+        long keyCount();
 
         /// The bytes of memory that the data takes.
         long usedMemory();
 
         /// The oldest position from which a replica may continue.
-        long resumableFrom();
+        long oldestResumablePosition();
 
         /// The source of this node's journal; null while it is a replica that has lost its master.
         @Nullable
@@ -152,7 +152,9 @@ public final class Feed implements Quorum.Member {
     /// @return the position from which it continues; negative if it needs a snapshot
     public long tryPartialSync() {
         long common = EpochTables.commonOffset(journal.epochs(), journal.end(), hello);
-        reader = journal.isActive() && common >= Math.max(0, node.resumableFrom()) ? journal.openReader(common) : null;
+        reader = journal.isActive() && common >= Math.max(0, node.oldestResumablePosition())
+                ? journal.openReader(common)
+                : null;
         if (reader == null) {
             return -1;
         }
@@ -212,7 +214,7 @@ public final class Feed implements Quorum.Member {
                 .addAllUpstream(term.upstream().nodeIds())
                 .setHost(term.master().host())
                 .setPort(term.master().port())
-                .setKeys(node.keys())
+                .setKeys(node.keyCount())
                 .setMemoryBytes(node.usedMemory())
                 .addAllHistory(EpochTables.toWire(history));
     }

@@ -66,10 +66,10 @@ public final class FeedReceiver {
 
     /// The data of this node. Its methods may wait for the disk.
     public interface Node {
-        long keys();
+        long keyCount();
 
         /// Whether the journal has a record that could not be applied, so that the data must be replaced.
-        boolean lacksWrite();
+        boolean hasUnappliedRecord();
 
         boolean isDiskFull();
 
@@ -81,15 +81,15 @@ public final class FeedReceiver {
         /// Keeps the data in a file, before a master replaces it that has no history in common with it.
         ///
         /// @return false if there was nothing to do, as in a second call
-        boolean savesUnrelatedData(Master master) throws InterruptedException;
+        boolean backUpUnrelatedData(Master master) throws InterruptedException;
 
         /// Undoes the writes after a position, and keeps them in a file. Returns false if that is not possible.
-        boolean cutTo(long position) throws IOException, InterruptedException;
+        boolean rollBackTo(long position) throws IOException, InterruptedException;
 
         /// Counts bytes of the journal that are lost without a file that keeps them.
-        void countLost(long bytes);
+        void countLostBytes(long bytes);
 
-        Resynchronization resynchronize(Welcome welcome, EpochTable history) throws IOException;
+        Resynchronization beginFullSync(Welcome welcome, EpochTable history) throws IOException;
 
         /// Applies records and appends them to the journal. Keeps the parts of a record until it is complete.
         ///
@@ -101,9 +101,9 @@ public final class FeedReceiver {
         void awaitDisk();
 
         /// Called when this node has the master's data.
-        void linked();
+        void onLinkUp();
 
-        void published(Publication publication);
+        void onPublication(Publication publication);
     }
 
     /// A snapshot that is being received. Until it replaces the old data, everything stays as it was.
@@ -111,10 +111,10 @@ public final class FeedReceiver {
         /// Takes the next part.
         ///
         /// @param hasMore whether the next part continues these commands
-        void add(ByteString commands, boolean hasMore) throws IOException;
+        void addChunk(ByteString commands, boolean hasMore) throws IOException;
 
         /// Replaces the data and resets the journal. Returns false if the receiver was stopped first.
-        boolean replace() throws IOException, InterruptedException;
+        boolean replaceData() throws IOException, InterruptedException;
 
         @Override
         void close();
@@ -189,14 +189,14 @@ public final class FeedReceiver {
         this.transport = transport;
         this.journal = journal;
         this.identity = identity;
-        this.masterCheck = new MasterCheck(identity, journal, node::keys, isInCluster);
+        this.masterCheck = new MasterCheck(identity, journal, node::keyCount, isInCluster);
         this.lease = lease;
         this.settings = settings;
         this.clock = clock;
         this.configuredMaster = master;
         this.master = master;
         this.hasCompleteData = hasCompleteData;
-        this.needsFullSync = node.lacksWrite();
+        this.needsFullSync = node.hasUnappliedRecord();
         this.lastHeardAtNs = clock.nowNs();
         this.linkDownSinceNs = lastHeardAtNs;
     }
@@ -292,7 +292,8 @@ public final class FeedReceiver {
         if (!needsFullSync) {
             hello.addAllHistory(EpochTables.toWire(journal.epochs())).setOffset(journal.end());
         }
-        return hello.setHasKeys(hello.getHistoryCount() == 0 && node.keys() > 0).build();
+        return hello.setHasKeys(hello.getHistoryCount() == 0 && node.keyCount() > 0)
+                .build();
     }
 
     /// Whether an operator has named the master, so that it may be any kind of server.
@@ -367,7 +368,7 @@ public final class FeedReceiver {
                 case SNAPSHOT -> onSnapshotChunk(message.getSnapshot());
                 case FRAMES -> onFrames(message.getFrames());
                 case REFUSAL -> onRefusal(message.getRefusal());
-                case PUBLICATION -> node.published(message.getPublication());
+                case PUBLICATION -> node.onPublication(message.getPublication());
                 case MESSAGE_NOT_SET -> {}
             }
         } catch (IllegalArgumentException outOfPlace) {
@@ -390,7 +391,7 @@ public final class FeedReceiver {
         LOG.log(Level.SEVERE, "Cannot apply what {0} sent: a full resynchronization follows: {1}", new Object[] {
             master, ErrorText.of(failure)
         });
-        if (node.lacksWrite()) {
+        if (node.hasUnappliedRecord()) {
             hasCompleteData = false;
         }
         needsFullSync = true;
@@ -449,7 +450,7 @@ public final class FeedReceiver {
             warnAndReconnectLater(objection);
         } else if (!masterMayReplaceData()
                 && masterCheck.commonOffset(history) <= 0
-                && node.savesUnrelatedData(master)) {
+                && node.backUpUnrelatedData(master)) {
             reconnect(); // the master may have stopped waiting
         } else {
             startSync(welcome, history);
@@ -491,7 +492,7 @@ public final class FeedReceiver {
             hasCompleteData = hasCompleteData && masterCheck.commonOffset(history) > 0;
             linkState = Link.SYNC;
             snapshotBytesReceived = 0;
-            resynchronization = node.resynchronize(welcome, history);
+            resynchronization = node.beginFullSync(welcome, history);
             LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0}", master);
         } else if (welcome.getCommonOffset() < journal.end()) {
             rollBack(welcome);
@@ -509,7 +510,7 @@ public final class FeedReceiver {
     private void rollBack(Welcome welcome) throws IOException, InterruptedException {
         if (!new Rollback(node, journal, master).run(welcome.getCommonOffset(), welcome.getFull(), needsFullSync)) {
             needsFullSync = !welcome.getFull();
-            hasCompleteData = hasCompleteData && !node.lacksWrite();
+            hasCompleteData = hasCompleteData && !node.hasUnappliedRecord();
         }
     }
 
@@ -519,17 +520,17 @@ public final class FeedReceiver {
             warnAndReconnect("it sent an unexpected snapshot");
             return;
         }
-        running.add(chunk.getCommands(), chunk.getMore());
+        running.addChunk(chunk.getCommands(), chunk.getMore());
         long received = snapshotBytesReceived + chunk.getCommands().size();
         snapshotBytesReceived = received;
-        if (chunk.getLast() && running.replace()) {
+        if (chunk.getLast() && running.replaceData()) {
             resynchronization = null;
             running.close();
             needsFullSync = false;
             LOG.log(
                     Level.INFO,
                     "MASTER <-> REPLICA sync: full resynchronization complete, {0} keys as of position {1}",
-                    new Object[] {Long.toString(node.keys()), Long.toString(journal.end())});
+                    new Object[] {Long.toString(node.keyCount()), Long.toString(journal.end())});
             markLinkUp(journal.epochs());
         }
     }
@@ -546,7 +547,7 @@ public final class FeedReceiver {
         linkError = "";
         retryDelayMs = RETRY_MS_MIN;
         fullSyncRetryDelayMs = REFUSAL_RETRY_MS;
-        node.linked();
+        node.onLinkUp();
         journal.activate();
         acknowledge();
     }

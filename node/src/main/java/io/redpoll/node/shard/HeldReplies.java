@@ -55,7 +55,7 @@ final class HeldReplies {
                 safe.add(first);
             }
         }
-        safe.forEach(held -> held.waiter.conditionMet());
+        safe.forEach(held -> held.waiter.onConditionMet());
     }
 
     /// Drops all waiting replies of a period as master, and later ones, because the period has ended and they can
@@ -67,7 +67,7 @@ final class HeldReplies {
             lost = List.copyOf(waitingReplies);
             waitingReplies.clear();
         }
-        lost.forEach(held -> held.waiter.replyLost());
+        lost.forEach(held -> held.waiter.onReplyLost());
     }
 
     boolean isEmpty() {
@@ -123,7 +123,7 @@ final class HeldReplies {
                 }
             }
             if (isLost) {
-                waiter.replyLost();
+                waiter.onReplyLost();
             } else if (isMet()) { // the condition has just become true
                 releaseSafeReplies();
             }

@@ -81,17 +81,17 @@ public final class LeaseGate implements ReplyGate {
         public void notifyWhenMet(Waiter waiter) {
             first.notifyWhenMet(new Waiter() {
                 @Override
-                public void conditionMet() {
+                public void onConditionMet() {
                     if (second.isMet()) {
-                        waiter.conditionMet();
+                        waiter.onConditionMet();
                     } else {
                         second.notifyWhenMet(waiter);
                     }
                 }
 
                 @Override
-                public void replyLost() {
-                    waiter.replyLost();
+                public void onReplyLost() {
+                    waiter.onReplyLost();
                 }
             });
         }

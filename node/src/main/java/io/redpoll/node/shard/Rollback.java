@@ -19,7 +19,7 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
     boolean run(long commonOffset, boolean isFullSync, boolean isDataUnusable)
             throws IOException, InterruptedException {
         long end = journal.end();
-        if (commonOffset >= end || journal.epochs().starts().isEmpty() || (isFullSync && node.keys() == 0)) {
+        if (commonOffset >= end || journal.epochs().starts().isEmpty() || (isFullSync && node.keyCount() == 0)) {
             return true;
         }
         if (isFullSync && commonOffset == 0) {
@@ -29,7 +29,7 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
                     master);
             return true;
         }
-        if (!isDataUnusable && node.cutTo(commonOffset)) {
+        if (!isDataUnusable && node.rollBackTo(commonOffset)) {
             return true;
         }
         LOG.log(
@@ -38,7 +38,7 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
                         + " them, and the next full resynchronization removes them",
                 new Object[] {Long.toString(end - commonOffset), Long.toString(commonOffset), master});
         if (!isDataUnusable) {
-            node.countLost(end - commonOffset);
+            node.countLostBytes(end - commonOffset);
         }
         return false;
     }

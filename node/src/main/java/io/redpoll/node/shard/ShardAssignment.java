@@ -54,7 +54,7 @@ public final class ShardAssignment {
     }
 
     private void apply(SlotMap map, ShardEntry shard) throws IOException {
-        if (role.isOfOtherShard(shard.getId()) && (effects.keys() == 0 || isFirstMasterOf(shard))) {
+        if (role.isOfOtherShard(shard.getId()) && (effects.keyCount() == 0 || isFirstMasterOf(shard))) {
             changeShard(shard);
         }
         role.joinShardIfUnassigned(shard.getId());
@@ -70,7 +70,8 @@ public final class ShardAssignment {
         }
         var refusal = role.followRefusalReason(shard.getId(), shard.getEpoch(), target);
         if (refusal == null) {
-            boolean hasFormerData = effects.keys() > 0 && isRedundantReplicaOf(map.shard(role.formerShardOfJournal()));
+            boolean hasFormerData =
+                    effects.keyCount() > 0 && isRedundantReplicaOf(map.shard(role.formerShardOfJournal()));
             role.followAssigned(hasFormerData ? target.withDataReplacement() : target);
         } else {
             LOG.log(Level.INFO, "Not following {0}, the master in the cluster map: {1}", new Object[] {target, refusal
@@ -102,9 +103,9 @@ public final class ShardAssignment {
             role.stepDown("the cluster map has this node in " + next.getName());
         }
         effects.stopFollowing();
-        if (keepsKeys || effects.keys() == 0) { // checked again after the last write has ended
+        if (keepsKeys || effects.keyCount() == 0) { // checked again after the last write has ended
             identity.joinShard(next.getId());
-            effects.caughtUp(false);
+            effects.setCaughtUp(false);
         }
     }
 

@@ -47,7 +47,7 @@ public final class ShardRole {
     /// None of its methods calls the role back.
     public interface Effects {
         /// The number of keys on this node.
-        long keys();
+        long keyCount();
 
         boolean isFollowing();
 
@@ -57,13 +57,13 @@ public final class ShardRole {
         /// Whether the data here is a complete state of the shard, even if it is old, and stays available.
         boolean isCaughtUp();
 
-        void caughtUp(boolean isCaughtUp);
+        void setCaughtUp(boolean isCaughtUp);
 
         /// Holds back the commands of clients, because the master is unknown.
         void holdCommands();
 
         /// Called after an epoch was promised. Commands continue to wait unless the master is known.
-        void promised();
+        void onEpochPromised();
 
         /// Waits until all writes in progress have ended. No new write begins, because the node is no longer the
         /// master.
@@ -73,13 +73,13 @@ public final class ShardRole {
         /// blocked clients.
         ///
         /// @param masterPeriod the number of the period as master that has ended
-        void masterPeriodEnded(long masterPeriod, String reason);
+        void onMasterPeriodEnded(long masterPeriod, String reason);
 
         /// Called when a coordinator has chosen this node, before it begins the epoch.
-        void elected();
+        void onElected();
 
         /// Called before the node begins an epoch.
-        void beforeEpoch(long epoch) throws IOException;
+        void beforeEpochBegins(long epoch) throws IOException;
 
         /// Runs a change of the journal that holds no slot lock. No snapshot begins meanwhile.
         default void runBetweenSnapshots(Runnable change) {
@@ -87,16 +87,16 @@ public final class ShardRole {
         }
 
         /// Called when the first record of the epoch is in the journal. No client is served yet.
-        void epochBegan();
+        void onEpochBegun();
 
         /// Called when the node begins to serve clients as the master.
-        void becameMaster();
+        void onBecameMaster();
 
         /// Stops following. When this returns, no more records of the master are applied.
         void stopFollowing();
 
         /// Called when the sentinels or the cluster map have named a master, before the node follows it.
-        void masterAssigned(Master master);
+        void onMasterAssigned(Master master);
 
         /// Notes the master to follow, and returns whether the present link already goes there.
         boolean tryKeepLink(Master master);
@@ -204,7 +204,7 @@ public final class ShardRole {
             if (refusal == null) {
                 grantPromise(request);
             }
-            effects.promised();
+            effects.onEpochPromised();
         }
         return PromiseReply.newBuilder()
                 .setGranted(refusal == null)
@@ -215,7 +215,7 @@ public final class ShardRole {
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
                 .setIncarnation(incarnation)
-                .setKeys(effects.keys())
+                .setKeys(effects.keyCount())
                 .build();
     }
 
@@ -274,7 +274,7 @@ public final class ShardRole {
                     .addAllNodes(request.getNodesList())
                     .setVotersVersion(request.getVotersVersion())
                     .build());
-            effects.elected();
+            effects.onElected();
             begin(request.getEpoch(), request.getCoordinator());
         }
         return LeadReply.newBuilder()
@@ -327,18 +327,18 @@ public final class ShardRole {
         }
         identity.promiseEpoch(epoch, coordinator);
         identity.forgetFormerShards();
-        effects.beforeEpoch(epoch);
+        effects.beforeEpochBegins(epoch);
         // No other thread writes, because the restriction is still set.
         effects.runBetweenSnapshots(() -> journal.begin(epoch, coordinator));
-        effects.epochBegan();
+        effects.onEpochBegun();
         masterState.setEpoch(epoch);
-        effects.caughtUp(true);
+        effects.setCaughtUp(true);
         if (!isMaster()) {
             servingState.setMasterGeneration(++masterPeriodCount);
         }
         masterState.setMaster(true);
         servingState.liftRestrictions(ServingState.REPLICA | ServingState.STALE);
-        effects.becameMaster();
+        effects.onBecameMaster();
         LOG.log(Level.INFO, "MASTER MODE enabled: master in epoch {0} from position {1}", new Object[] {
             Long.toString(epoch), Long.toString(journal.end())
         });
@@ -362,7 +362,7 @@ public final class ShardRole {
         effects.awaitWrites();
         long ended = servingState.masterGeneration();
         servingState.setMasterGeneration(0);
-        effects.masterPeriodEnded(ended, reason);
+        effects.onMasterPeriodEnded(ended, reason);
         LOG.log(Level.INFO, "Stepped down as master at journal position {0}: {1}", new Object[] {
             Long.toString(journal.end()), reason
         });
@@ -408,7 +408,7 @@ public final class ShardRole {
 
     /// Follows a master that the sentinels or the cluster map have named.
     public void followAssigned(Master master) throws IOException {
-        effects.masterAssigned(master);
+        effects.onMasterAssigned(master);
         follow(master);
     }
 
@@ -439,7 +439,7 @@ public final class ShardRole {
         if (self.hasSameAddress(target)) {
             return "that node no longer exists, and this one has its address; the shard needs another master";
         }
-        if (isOfOtherShard(shard) && effects.keys() > 0) {
+        if (isOfOtherShard(shard) && effects.keyCount() > 0) {
             return "this node has data of shard " + identity.shardId();
         }
         if (epoch < identity.promisedEpoch()) {

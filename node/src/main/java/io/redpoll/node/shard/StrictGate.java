@@ -35,7 +35,7 @@ public final class StrictGate implements ReplyGate {
 
         @Override
         public void notifyWhenMet(Waiter waiter) {
-            waiter.replyLost();
+            waiter.onReplyLost();
         }
     };
 

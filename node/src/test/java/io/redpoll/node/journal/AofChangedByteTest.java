@@ -197,7 +197,7 @@ class AofChangedByteTest {
             public void command(int db, Slice[] arguments, int count) {}
 
             @Override
-            public long snapshot(Path path, long address, long size) {
+            public long loadSnapshot(Path path, long address, long size) {
                 return size - Long.BYTES;
             }
         };

@@ -703,7 +703,7 @@ class AofTest {
                 public void command(int db, Slice[] arguments, int count) {}
 
                 @Override
-                public long snapshot(Path path, long address, long size) {
+                public long loadSnapshot(Path path, long address, long size) {
                     assertEquals(bytes.length, size);
                     return size;
                 }

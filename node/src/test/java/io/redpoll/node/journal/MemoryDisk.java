@@ -173,7 +173,7 @@ public final class MemoryDisk implements Disk {
     }
 
     @Override
-    public synchronized DiskFile append(Path path) throws IOException {
+    public synchronized DiskFile openForAppend(Path path) throws IOException {
         operate(path);
         if (!names.containsKey(path)) {
             var file = new File();

@@ -168,8 +168,8 @@ class AofUpgradeTest {
         }
         var full = new ForwardingDisk(Disk.system()) {
             @Override
-            public DiskFile append(Path path) throws IOException {
-                var file = super.append(path);
+            public DiskFile openForAppend(Path path) throws IOException {
+                var file = super.openForAppend(path);
                 if (path.endsWith("dump.rdb")) {
                     file.writeAll("REDIS");
                     file.close();

@@ -46,10 +46,10 @@ class RdbVisitorTest {
         try (var file = new RdbFile(path)) {
             file.read(new RdbFile.Visitor() {
                 @Override
-                public void library(byte[] text) {}
+                public void onLibrary(byte[] text) {}
 
                 @Override
-                public void entry(RdbFile.Entry entry) {
+                public void onEntry(RdbFile.Entry entry) {
                     try {
                         digests.put(new String(entry.key(), StandardCharsets.US_ASCII), entry.digest());
                     } catch (IOException e) {

@@ -19,12 +19,12 @@ class HeldRepliesTest {
             var reply = held.newCondition(1, i, 0);
             reply.notifyWhenMet(new ReplyGate.Waiter() {
                 @Override
-                public void conditionMet() {
+                public void onConditionMet() {
                     sent.add(i);
                 }
 
                 @Override
-                public void replyLost() {}
+                public void onReplyLost() {}
             });
             if (i != 7) {
                 reply.cancel();

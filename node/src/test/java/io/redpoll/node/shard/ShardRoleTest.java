@@ -128,7 +128,7 @@ class ShardRoleTest {
         }
 
         @Override
-        public long keys() {
+        public long keyCount() {
             return 0;
         }
 
@@ -148,36 +148,36 @@ class ShardRoleTest {
         }
 
         @Override
-        public void caughtUp(boolean is) {}
+        public void setCaughtUp(boolean is) {}
 
         @Override
         public void holdCommands() {}
 
         @Override
-        public void elected() {
+        public void onElected() {
             wasMasterWhenElected.add(role.isMaster());
         }
 
         @Override
-        public void promised() {}
+        public void onEpochPromised() {}
 
         @Override
         public void awaitWrites() {}
 
         @Override
-        public void masterPeriodEnded(long masterPeriod, String reason) {}
+        public void onMasterPeriodEnded(long masterPeriod, String reason) {}
 
         @Override
-        public void beforeEpoch(long epoch) {}
+        public void beforeEpochBegins(long epoch) {}
 
         @Override
-        public void epochBegan() {}
+        public void onEpochBegun() {}
 
         @Override
-        public void becameMaster() {}
+        public void onBecameMaster() {}
 
         @Override
-        public void masterAssigned(Master master) {}
+        public void onMasterAssigned(Master master) {}
 
         @Override
         public boolean tryKeepLink(Master master) {

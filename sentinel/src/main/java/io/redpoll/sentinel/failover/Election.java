@@ -60,7 +60,7 @@ public final class Election {
         LeaseTerms leaseTerms(Shard shard, String masterId);
 
         /// Whether a node that was just appointed gets its first lease.
-        boolean grantsLease(Shard shard, String masterId);
+        boolean tryGrantFirstLease(Shard shard, String masterId);
     }
 
     /// Sends requests. Each reply is passed on later, not during the call.
@@ -68,7 +68,7 @@ public final class Election {
         /// Asks a node to promise an epoch.
         ///
         /// @param callback gets null if the node does not answer in time
-        void promise(
+        void requestPromise(
                 Shard shard,
                 NodeEntry node,
                 PromiseRequest request,
@@ -76,7 +76,7 @@ public final class Election {
                 Consumer<@Nullable PromiseReply> callback);
 
         /// Promotes a node. If it does not answer, that is reported like a refusal.
-        void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback);
+        void promote(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback);
 
         /// Commits an entry and applies it to [Coordinator#state()]. If the group does not answer, the caller gives up
         /// the election.
@@ -237,14 +237,15 @@ public final class Election {
         var id = winner.getNodeId();
         var request = ballot.leadRequest(winner, shardAfterAppointment)
                 .setLeaseTerms(coordinator.leaseTerms(shardAfterAppointment, id));
-        if (shardAfterAppointment.epoch() == ballot.epoch() && coordinator.grantsLease(shardAfterAppointment, id)) {
+        if (shardAfterAppointment.epoch() == ballot.epoch()
+                && coordinator.tryGrantFirstLease(shardAfterAppointment, id)) {
             request.setLease(winner.getLease());
         }
         if (!shardAfterAppointment.isStandalone()) {
             request.setMap(coordinator.state().map());
         }
         phase = Phase.REQUESTING;
-        transport.lead(ballot.shard(), winnerNode(), request.build(), this::onLeadReply);
+        transport.promote(ballot.shard(), winnerNode(), request.build(), this::onLeadReply);
     }
 
     /// Clients are notified when the new master is active, not when it is appointed.

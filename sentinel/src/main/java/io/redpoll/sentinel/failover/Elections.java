@@ -174,7 +174,7 @@ final class Elections implements Election.Coordinator {
     }
 
     @Override
-    public boolean grantsLease(Shard shard, String masterId) {
+    public boolean tryGrantFirstLease(Shard shard, String masterId) {
         return leases.grantAfterCommit(shard.name(), masterId);
     }
 
@@ -200,7 +200,7 @@ final class Elections implements Election.Coordinator {
         }
 
         @Override
-        public void promise(
+        public void requestPromise(
                 Shard shard,
                 NodeEntry node,
                 PromiseRequest request,
@@ -228,7 +228,7 @@ final class Elections implements Election.Coordinator {
         }
 
         @Override
-        public void lead(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback) {
+        public void promote(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback) {
             steps.add(() -> callback.accept(sendLeadRequest(shard, node, request)));
         }
 

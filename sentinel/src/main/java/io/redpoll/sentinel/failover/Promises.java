@@ -118,7 +118,7 @@ final class Promises {
         pendingNodes.add(node);
         isMasterAsked |= node.equals(shard.master());
         lastRequestAtNs = clock.nowNs();
-        transport.promise(shard, node, ballot.promiseRequest(), timeoutMs, reply -> onReply(node, reply));
+        transport.requestPromise(shard, node, ballot.promiseRequest(), timeoutMs, reply -> onReply(node, reply));
     }
 
     private void onReply(NodeEntry node, @Nullable PromiseReply reply) {

@@ -386,7 +386,7 @@ final class PsyncLink implements MasterLink {
 
     private void receiveFile(RespClient connection, Path path) throws IOException {
         redisMasters.disk().delete(path);
-        try (var file = redisMasters.disk().append(path);
+        try (var file = redisMasters.disk().openForAppend(path);
                 var out = new BufferedOutputStream(
                         countingSyncBytes(Channels.newOutputStream(file)), READ_BUFFER_BYTES)) {
             SnapshotTransfer.copy(connection.in(), out);

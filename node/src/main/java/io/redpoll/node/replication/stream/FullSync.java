@@ -36,7 +36,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// @param history the epochs before that position
     /// @param buffer an empty buffer for the received parts
     /// @param memoryBytes how much memory the new data needs
-    /// @param isCancelled checked while [#replace()] waits for other snapshots
+    /// @param isCancelled checked while [#replaceData()] waits for other snapshots
     public FullSync(
             LocalData data,
             long startPosition,
@@ -64,7 +64,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
 
     /// Applies the complete commands, and keeps an incomplete one at the end.
     @Override
-    public void add(ByteString commands, boolean more) throws IOException {
+    public void addChunk(ByteString commands, boolean more) throws IOException {
         boolean begins = !isInsideCommand;
         isInsideCommand = more;
         if (spillFile != null) {
@@ -87,7 +87,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
 
     /// Replaces the old data by the new. The old append-only file stays until the new one is complete.
     @Override
-    public boolean replace() throws IOException, InterruptedException {
+    public boolean replaceData() throws IOException, InterruptedException {
         var replacement =
                 new DataReplacement(data, newKeyspace, () -> data.journal().resetTo(startPosition, history));
         if (spillFile == null) {

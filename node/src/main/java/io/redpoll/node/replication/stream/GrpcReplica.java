@@ -332,7 +332,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     private final class Source implements Feed.Node {
         @Override
-        public long keys() {
+        public long keyCount() {
             return data.keyCount();
         }
 
@@ -342,7 +342,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         }
 
         @Override
-        public long resumableFrom() {
+        public long oldestResumablePosition() {
             return data.recovery().missingWrites().resumableFrom();
         }
 

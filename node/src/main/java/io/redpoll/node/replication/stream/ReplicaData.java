@@ -50,12 +50,12 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     @Override
-    public long keys() {
+    public long keyCount() {
         return data.keyCount();
     }
 
     @Override
-    public boolean lacksWrite() {
+    public boolean hasUnappliedRecord() {
         return data.recovery().missingWrites().hasAny();
     }
 
@@ -70,12 +70,12 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     @Override
-    public boolean savesUnrelatedData(Master master) throws InterruptedException {
+    public boolean backUpUnrelatedData(Master master) throws InterruptedException {
         return dataLossPolicy.backUpUnrelatedData(master, () -> isCancelled);
     }
 
     @Override
-    public boolean cutTo(long position) throws IOException, InterruptedException {
+    public boolean rollBackTo(long position) throws IOException, InterruptedException {
         data.rewriter().cancel();
         while (!data.snapshots().tryAcquirePermit(PERMIT_WAIT_MS)) {
             if (isCancelled) {
@@ -94,12 +94,12 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     @Override
-    public void countLost(long bytes) {
+    public void countLostBytes(long bytes) {
         data.recovery().reloader().addRolledBackBytes(bytes);
     }
 
     @Override
-    public FullSync resynchronize(Welcome welcome, EpochTable history) throws IOException {
+    public FullSync beginFullSync(Welcome welcome, EpochTable history) throws IOException {
         return new FullSync(
                 data, welcome.getStartOffset(), history, buffer, welcome.getMemoryBytes(), () -> isCancelled);
     }
@@ -213,13 +213,13 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     @Override
-    public void linked() {
+    public void onLinkUp() {
         dataLossPolicy.reset();
         data.state().liftRestrictions(ServingState.STALE);
     }
 
     @Override
-    public void published(Publication publication) {
+    public void onPublication(Publication publication) {
         onPublished.accept(publication);
     }
 
