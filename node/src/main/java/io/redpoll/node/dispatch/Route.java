@@ -237,9 +237,8 @@ final class Route {
             return KEY_IN_TRANSIT;
         }
         if (outcome != null) {
-            session.replyDependencies()
-                    .noteDataRead(state.masterGeneration()); // replicas must have the deletion of the keys first, see
-            // StrictGate
+            // Replicas must have the deletion of the keys first: see StrictGate.
+            session.replyDependencies().noteDataRead(state.masterGeneration());
         }
         return outcome;
     }

@@ -227,8 +227,8 @@ final class TransactionDispatcher {
             heldSlots.lockAdded();
         }
         if (mayReplicate && state.is(ServingState.ANY_WRITE_PAUSE)) {
-            throw Route.RETRY_LATER; // as for a write: the thread that stops writes takes and releases each lock
-            // afterwards
+            // As for a write: the thread that stops writes takes and releases each lock afterwards.
+            throw Route.RETRY_LATER;
         }
         if (write != null) {
             router.requireStillMaster(slot, write, session);

@@ -11,11 +11,11 @@ import io.redpoll.platform.process.MemoryCeiling;
 /// A long list: a chain of [ListChunk]s, none of them empty.
 ///
 /// A chunk is filled up to the limits passed to [#open(long, int, int)]; a larger element has a chunk of its own.
-/// Chunks at the ends have free room, those in between have none. The chain's *home* is its header, which is stored in
+/// Chunks at the ends have free room, those in between have none. The chain's header is stored in
 /// the key's record:
 ///
 /// ```
-/// home   0  long  first chunk
+/// header 0  long  first chunk
 ///        8  long  last chunk
 ///       16  long  elements
 ///       24  int   chunks
@@ -428,7 +428,7 @@ final class ChunkChain {
         }
     }
 
-    /// Completes a deep copy: after the bytes of a home were copied, duplicates the chunks that it points to.
+    /// Completes a deep copy: after the bytes of a header were copied, duplicates the chunks that it points to.
     static void copy(SlabCache cache, long header) {
         long last = 0;
         for (long chunk = head(header); chunk != 0; chunk = ListChunk.next(chunk)) {

@@ -6,7 +6,7 @@ import io.redpoll.platform.bytes.Memory;
 /// The expiry times of a hash's fields. This class defines the layout and finds due fields.
 ///
 /// ```
-/// home   0  12   as in every MemberTable
+/// header 0  12   as in every MemberTable
 ///       12  int  fields that expire, at least one
 ///       16  long a lower bound for their expiry times
 /// ```

@@ -9,11 +9,11 @@ import java.util.function.LongPredicate;
 
 /// The members of one large hash, set or sorted set: the same hash table as a slot's, within one key.
 ///
-/// The table's *home* is its header, at the start of the value in the key's record. After moving the record, call
+/// The table's header is at the start of the value in the key's record. After moving the record, call
 /// [#open(long)] again:
 ///
 /// ```
-/// home   0  long  what points at the table's segments
+/// header 0  long  what points at the table's segments
 ///        8  int   members
 ///       12  int   of [FieldTimes], 0 for others
 /// ```
@@ -274,8 +274,8 @@ final class MemberTable {
         return segmentScan.scanBatch(root(header), cursor & ((1L << SegmentScan.POSITION_BITS) - 1), count, visitor);
     }
 
-    /// Completes a deep copy: after the bytes of a home were copied, duplicates the table and the members that it
-    /// points to.
+    /// Completes a deep copy: after the bytes of a header were copied, duplicates the table and the members that
+    /// it points to.
     static void copy(SlabCache cache, long header) {
         long root = root(header);
         var table = new MemberTable(cache, newSegmentedTable(cache));

@@ -9,11 +9,11 @@ import io.redpoll.platform.bytes.Slice;
 /// A large sorted set: a table by name and a tree by score, whose items are the table's records.
 ///
 /// ```
-/// home   0  16   the table's home
+/// header 0  16   the table's header
 ///       16  long the tree's root
 /// ```
 ///
-/// As for [MemberTable], call [#open(long)] again after moving the home.
+/// As for [MemberTable], call [#open(long)] again after moving the header.
 final class ScoredTable {
     static final int HEADER_BYTES = MemberTable.HEADER_BYTES + 8;
 
@@ -116,7 +116,7 @@ final class ScoredTable {
         }
     }
 
-    /// Moves the sorted set to another home. After that, this one must be [created again][#create(long)].
+    /// Moves the sorted set to another header. After that, this one must be [created again][#create(long)].
     void moveTo(long newHeader) {
         Memory.copy(header, newHeader, HEADER_BYTES);
     }
@@ -155,8 +155,8 @@ final class ScoredTable {
         });
     }
 
-    /// Completes a deep copy: after the bytes of a home were copied, duplicates the table, the tree and the members
-    /// that it points to.
+    /// Completes a deep copy: after the bytes of a header were copied, duplicates the table, the tree and the
+    /// members that it points to.
     static void copy(SlabCache cache, long header) {
         MemberTable.copy(cache, header);
         var tree = new MemberTree(cache);

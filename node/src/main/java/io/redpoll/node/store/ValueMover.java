@@ -36,41 +36,41 @@ final class ValueMover {
         return mover;
     }
 
-    long moveTable(long home, long position) {
-        return moveSegments(home, position, moveMember);
+    long moveTable(long header, long position) {
+        return moveSegments(header, position, moveMember);
     }
 
-    private long moveSegments(long home, long position, LongConsumer cellMover) {
-        long root = MemberTable.root(home);
+    private long moveSegments(long header, long position, LongConsumer cellMover) {
+        long root = MemberTable.root(header);
         if (root == 0) {
             return 0;
         }
         long next = segments.move(mover, root, position, BlockMover.BLOCKS_PER_STEP, cellMover);
-        Memory.putLong(home, segments.root());
+        Memory.putLong(header, segments.root());
         return next;
     }
 
     /// Moves a part of a sorted set: first the table, then the tree. Even positions refer to the table. Odd positions
     /// refer to the tree, and are 2 × rank + 1.
-    long moveScoredTable(long home, long position) {
+    long moveScoredTable(long header, long position) {
         if ((position & 1) == 0) {
-            scoredTableAddress = home;
-            long next = moveSegments(home, position, moveScoredMember);
+            scoredTableAddress = header;
+            long next = moveSegments(header, position, moveScoredMember);
             return next == 0 ? 1 : next;
         }
-        long root = ScoredTable.treeRoot(home);
-        long count = MemberTable.count(home);
+        long root = ScoredTable.treeRoot(header);
+        long count = MemberTable.count(header);
         long rank = position >>> 1;
         for (int leaves = 0; leaves < BlockMover.BLOCKS_PER_STEP && rank < count; leaves++) {
             root = tree.move(mover, root, rank);
             rank = tree.rankAfterMove();
         }
-        ScoredTable.setTreeRoot(home, root);
+        ScoredTable.setTreeRoot(header, root);
         return rank < count ? (rank << 1) + 1 : 0;
     }
 
-    long moveChunkChain(long home, int firstChunkIndex) {
-        chunks.open(home, 0, 0);
+    long moveChunkChain(long header, int firstChunkIndex) {
+        chunks.open(header, 0, 0);
         return chunks.move(
                 mover, firstChunkIndex, Math.max(BlockMover.BLOCKS_PER_STEP, firstChunkIndex / SKIPPED_PER_CHECKED));
     }
