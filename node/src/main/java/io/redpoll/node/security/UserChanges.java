@@ -99,7 +99,7 @@ public final class UserChanges {
         }
     }
 
-    /// @param aclFile null if `aclfile` is not set
+    /// @param aclFile null if the configuration names none
     /// @param unauthorizedSubscribers finds the clients with subscriptions that their user does not allow
     /// @param onChange run after each change
     public UserChanges(

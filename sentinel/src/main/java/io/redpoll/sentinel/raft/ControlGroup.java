@@ -132,7 +132,7 @@ public final class ControlGroup implements AutoCloseable {
         var first = existing.isEmpty() ? Peer.founders(founders) : existing;
         if (directory.hasData()) {
             RaftIds.PROCESS.admitAll(first);
-            startInstance(directory.peerId(), first, /* isKnown= */ true);
+            startInstance(directory.peerId(), first, /* hasRunBefore= */ true);
         } else {
             var id = existing.isEmpty()
                     ? Peer.founder(selfAddress).id()
@@ -177,7 +177,7 @@ public final class ControlGroup implements AutoCloseable {
     private synchronized void createMember(String id, List<Peer> firstPeers) throws IOException {
         requireOpen();
         directory.create(id);
-        startInstance(id, firstPeers, /* isKnown= */ false);
+        startInstance(id, firstPeers, /* hasRunBefore= */ false);
     }
 
     private synchronized void startInstance(String id, List<Peer> firstPeers, boolean hasRunBefore) throws IOException {
@@ -246,7 +246,7 @@ public final class ControlGroup implements AutoCloseable {
         if (former != null && members != null) {
             directory.restoreEmptyVote(former.term());
             directory.restoreSnapshots();
-            startInstance(former.id, former.initialPeers, /* isKnown= */ true);
+            startInstance(former.id, former.initialPeers, /* hasRunBefore= */ true);
             members.forEach(this::updatePeerAddress);
         }
     }
