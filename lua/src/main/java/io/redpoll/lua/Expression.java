@@ -8,26 +8,27 @@ final class Expression {
         NIL,
         TRUE,
         FALSE,
-        /// `info` is the index of the constant.
+        /// `registerOrIndex` is the index of the constant.
         CONSTANT,
         NUMBER,
-        /// `info` is the register of the variable.
+        /// `registerOrIndex` is the register of the variable.
         LOCAL,
-        /// `info` is the index of the upvalue.
+        /// `registerOrIndex` is the index of the upvalue.
         UPVALUE,
-        /// `info` is the index of the constant that holds the variable's name.
+        /// `registerOrIndex` is the index of the constant that holds the variable's name.
         GLOBAL,
-        /// `info` is the register of the table, and `aux` is the register or constant of the key.
+        /// `registerOrIndex` is the register of the table, and `keyOperand` is the register or constant of the
+        /// key.
         INDEXED,
-        /// `info` is the index of the jump instruction.
+        /// `registerOrIndex` is the index of the jump instruction.
         JUMP,
-        /// `info` is the index of an instruction whose target register can still be chosen.
+        /// `registerOrIndex` is the index of an instruction whose target register can still be chosen.
         RELOCATABLE,
-        /// `info` is the register that holds the value.
+        /// `registerOrIndex` is the register that holds the value.
         FIXED,
-        /// `info` is the index of the CALL instruction.
+        /// `registerOrIndex` is the index of the CALL instruction.
         CALL,
-        /// `info` is the index of the VARARG instruction.
+        /// `registerOrIndex` is the index of the VARARG instruction.
         VARARG
     }
 

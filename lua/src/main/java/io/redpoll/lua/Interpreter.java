@@ -100,7 +100,7 @@ final class Interpreter {
         return outcome;
     }
 
-    /// Like `enter`, but for a Lua function it only sets up the frame and does not start running it.
+    /// Like `enterCall`, but for a Lua function it only sets up the frame and does not start running it.
     private static int prepareCall(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         Object callee = coroutine.stack[function];
         if (callee instanceof LuaClosure closure) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 public final class LuaNumbers {
     /// The digits that `%.14g` prints.
     private static final int DEFAULT_PRECISION = 14;
-    /// Whole numbers below this limit have at most `DIGITS` digits.
+    /// Whole numbers below this limit have at most `DEFAULT_PRECISION` digits.
     private static final long WHOLE_NUMBER_MAX = 100_000_000_000_000L;
 
     /// NaN with its sign bit, which is the processor's result of an undefined operation.

@@ -45,7 +45,7 @@ public final class LuaRun {
 
     private long usedBytes;
 
-    /// The bytes that counts of the live memory have removed from `memory`.
+    /// The bytes that counts of the live memory have removed from `usedBytes`.
     private long unreachableBytes;
     /// Bytes that only the Java variables of host functions refer to.
     long heldBytes;
@@ -54,7 +54,7 @@ public final class LuaRun {
     private List<LuaFunction> keptFunctions = List.of();
 
     private long keptBytes;
-    /// When `memory` exceeds this threshold, the live memory is counted again.
+    /// When `usedBytes` exceeds this threshold, the live memory is counted again.
     private long recountThresholdBytes;
 
     private @Nullable MemoryQuota quota;

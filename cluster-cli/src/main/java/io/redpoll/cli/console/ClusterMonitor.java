@@ -60,7 +60,8 @@ final class ClusterMonitor implements AutoCloseable {
     private Map<String, ActivityStats> activities = Map.of();
     private long sampleCount;
 
-    /// The findings of the last check. `checkedState` summarizes the state of the cluster before that check began.
+    /// The findings of the last check. `checkedSummary` summarizes the state of the cluster before that check
+    /// began.
     private @Nullable ArrayNode findings;
 
     private String checkedSummary = "";

@@ -108,7 +108,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
         }
     }
 
-    /// Tells a sentinel that has left its former group (see `release`) the members of its new group.
+    /// Tells a sentinel that has left its former group (see `releaseFromGroup`) the members of its new group.
     void enterGroup(HostAndPort sentinel, Collection<GroupPeer> others) {
         while (true) {
             try {

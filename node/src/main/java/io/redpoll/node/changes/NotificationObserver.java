@@ -35,7 +35,7 @@ final class NotificationObserver implements KeyspaceObserver {
     @Override
     public void onEvent(int database, Slice key, Event event) {
         if (isActive()) {
-            notifier.publishEvent(database, key, event, /* isExpected= */ !isBlockingCommand);
+            notifier.publishEvent(database, key, event, /* isWorkAnnounced= */ !isBlockingCommand);
         }
     }
 
@@ -54,7 +54,7 @@ final class NotificationObserver implements KeyspaceObserver {
 
     private void publishRemoval(int database, Slice key, Event event) {
         if (isActive()) {
-            notifier.publishEvent(database, key, event, /* isExpected= */ false);
+            notifier.publishEvent(database, key, event, /* isWorkAnnounced= */ false);
         }
     }
 

@@ -604,7 +604,8 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Like [#longAt(int)], for numbers of 32 bits.
     ///
-    /// @throws CommandException `NOT_AN_INTEGER`, or `NOT_AN_INT` for an integer that does not fit into 32 bits
+    /// @throws CommandException `NOT_AN_INTEGER`, or `OUT_OF_INT32_RANGE` for an integer that does not fit into
+    ///     32 bits
     public int intAt(int index) {
         long value = longAt(index);
         if (value != (int) value) {

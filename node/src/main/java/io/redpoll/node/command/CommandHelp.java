@@ -5,7 +5,7 @@ import com.google.common.base.Ascii;
 /// The HELP subcommand of a container, from the declarations of the others.
 ///
 ///     final Command configHelp = runs("config|help", LOADING, STALE)
-///             .does(CommandHelp.SENTENCE)
+///             .does(CommandHelp.SUMMARY)
 ///             .since("5.0.0", "O(1)")
 ///             .by(CommandHelp::run);
 public final class CommandHelp {

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 /// Settings of the journal and its append-only file; Redis's directives and defaults.
 ///
 /// @param isAppendOnly `appendonly`: whether there is a file at all
-/// @param directory `dir`: where `appendDirectory` lies
+/// @param directory `dir`: where `appendDirectoryName` lies
 /// @param appendDirectoryName `appenddirname`: the name of a directory, not a path
 /// @param appendFileName `appendfilename`: the prefix of the names of all its files
 /// @param fsync `appendfsync`

@@ -7,10 +7,10 @@ import java.lang.foreign.Arena;
 
 /// The longest common subsequence of two strings: what remains of both if as few bytes as possible are removed.
 ///
-/// Let L(i, j) be its length for the first i bytes of `one` and the first j bytes of `other`. The textbook algorithm
-/// fills a table with all values of L. But neighbours in a row differ by 0 or 1, so a row can be stored as one bit for
-/// each byte of `other`. A row follows from the row above by an addition, 64 bits at a time (Crochemore et al. 2001, in
-/// the form of Hyyrö 2004):
+/// Let L(i, j) be its length for the first i bytes of the first string and the first j bytes of the second. The
+/// textbook algorithm fills a table with all values of L. But neighbours in a row differ by 0 or 1, so a row
+/// can be stored as one bit for each byte of the second string. A row follows from the row above by an
+/// addition, 64 bits at a time (Crochemore et al. 2001, in the form of Hyyrö 2004):
 ///
 /// ```
 ///   V ← all ones                                       a 0 at j says: L(i, j) = L(i, j − 1) + 1

@@ -364,8 +364,8 @@ final class GeoSearch {
         }
     }
 
-    /// The results in the wanted order: all of them, or with ANY the first `count`. Their scores are distances,
-    /// negative if the farthest comes first.
+    /// The results in the wanted order: all of them, or with ANY the first `resultCountMax`. Their scores are
+    /// distances, negative if the farthest comes first.
     private ScoredResult collectSortedByDistance() {
         var found = call.sortedSets().beginResult();
         long[] left = {hasAnyOption ? resultCountMax : Long.MAX_VALUE};
@@ -436,7 +436,8 @@ final class GeoSearch {
         }
     }
 
-    /// @param onlyNearest whether only the `count` nearest results are stored, or with DESC the farthest
+    /// @param onlyNearest whether only the `resultCountMax` nearest results are stored, or with DESC the
+    ///     farthest
     private void store(Slice key, boolean onlyNearest, Event event) {
         double last = Double.POSITIVE_INFINITY;
         long[] left = {resultCountMax == 0 ? Long.MAX_VALUE : resultCountMax, Long.MAX_VALUE};
@@ -463,7 +464,7 @@ final class GeoSearch {
         }
     }
 
-    /// The distance of the last of the first `count` results in sort order; negated with DESC.
+    /// The distance of the last of the first `resultCountMax` results in sort order; negated with DESC.
     ///
     /// @param left an output parameter: `left[1]` is set to how many of these results have exactly this distance
     private double cutoffDistance(long[] left) {

@@ -32,7 +32,7 @@ sealed interface GeoShape {
 
     /// All positions within a distance of the center.
     ///
-    /// @param radius the radius, in units of `meters` meters
+    /// @param radius the radius, in units of `metersPerUnit` meters
     record Circle(double longitude, double latitude, double radius, double metersPerUnit) implements GeoShape {
         @Override
         public boolean contains(double otherLongitude, double otherLatitude) {
@@ -52,7 +52,7 @@ sealed interface GeoShape {
 
     /// All positions that are at most half the width and half the height away from the center.
     ///
-    /// @param width the size from west to east, in units of `meters` meters
+    /// @param width the size from west to east, in units of `metersPerUnit` meters
     /// @param height the size from south to north, in the same unit
     record Box(double longitude, double latitude, double width, double height, double metersPerUnit)
             implements GeoShape {

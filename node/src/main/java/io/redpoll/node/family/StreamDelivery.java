@@ -20,7 +20,7 @@ final class StreamDelivery {
     private static final int IDS_PER_XCLAIM_MAX = 1000;
 
     /// The cost of adding an entry to the reply, marking it as pending and journalling it, in the steps of
-    /// `Call.expect`.
+    /// `Call.expectWork`.
     static final int STEPS_PER_DELIVERY = 10;
 
     /// About the memory of a pending entry and its records, without names.

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /// The options of XADD and XTRIM, up to XADD's id.
 final class StreamTrimOptions {
     /// The default LIMIT of an approximate trim is the number of entries in this many full chunks, but at most
-    /// `LIMIT_MAX`. If the number of entries in a chunk is unlimited, the default is `LIMIT_UNBOUND` (t_stream.c).
+    /// `DEFAULT_LIMIT_MAX`. If the number of entries in a chunk is unlimited, the default is
+    /// `LIMIT_FOR_UNBOUNDED_CHUNKS` (t_stream.c).
     private static final long DEFAULT_LIMIT_CHUNKS = 100;
 
     private static final long DEFAULT_LIMIT_MAX = 1_000_000;
@@ -25,8 +26,8 @@ final class StreamTrimOptions {
     private static final int COUNTED_ENTRIES_MAX = 1_000;
     private static final int ENTRIES_TRIMMED_PER_STEP = 10;
 
-    /// The cost of looking up one entry in the consumer groups, in the steps of `Call.expect`, besides one step
-    /// for each group.
+    /// The cost of looking up one entry in the consumer groups, in the steps of `Call.expectWork`, besides one
+    /// step for each group.
     private static final int STEPS_PER_GROUP_LOOKUP = 5;
 
     private boolean hasTrimStrategy;

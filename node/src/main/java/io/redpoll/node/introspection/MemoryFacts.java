@@ -13,8 +13,8 @@ import java.util.regex.Pattern;
 
 /// How memory is used: the data of INFO memory and MEMORY STATS. Safe for any thread.
 ///
-/// `used` is what `maxmemory` limits: what the allocator handed out for keys and tables. The program itself, its heap
-/// and its buffers are not part of it; `resident` includes everything.
+/// `usedBytes` is what `maxmemory` limits: what the allocator handed out for keys and tables. The program
+/// itself, its heap and its buffers are not part of it; `residentBytes` includes everything.
 public final class MemoryFacts {
     private static final Path PROC_STATUS_PATH = Path.of("/proc/self/status");
     private static final Pattern RSS_PATTERN = Pattern.compile("(?m)^VmRSS:\\s*(\\d+) kB$");

@@ -101,7 +101,7 @@ final class AofWalk {
     /// Whether it is an RDB file that [AofUpgrade] has made the base. A node without `appendonly` loads it as well.
     private boolean isCopiedRdb;
 
-    // The state of the batch that is being read; `batch` is null outside a batch.
+    // The state of the batch that is being read; `batchAnnotation` is null outside a batch.
     private @Nullable Annotation batchAnnotation;
 
     private boolean batchHasRecords;

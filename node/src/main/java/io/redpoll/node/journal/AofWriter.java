@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// If the disk is full and the [DiskReserve] is used up, the thread waits for room, and then continues in the middle of
 /// its batch. Any other I/O error is fatal.
 ///
-/// The writer's thread owns `current`, `batch` and `reader`. This object's monitor guards the rewrites. The class is
-/// long because writing, flushing and the switch to the next increment share that thread and its position.
+/// The writer's thread owns `currentIncrement`, `batch` and `reader`. This object's monitor guards the
+/// rewrites. The class is long because writing, flushing and the switch to the next increment share that thread
+/// and its position.
 public final class AofWriter implements AutoCloseable {
     private static final int BATCHES_PER_PASS_MAX = 64;
 
@@ -72,7 +73,7 @@ public final class AofWriter implements AutoCloseable {
     private long resetGeneration;
     private long position;
 
-    /// The position at which `current` begins; -1 if it was reopened.
+    /// The position at which `currentIncrement` begins; -1 if it was reopened.
     private long incrementStartPosition = -1;
 
     private CompletableFuture<?> backgroundSync = CompletableFuture.completedFuture(null);
@@ -470,7 +471,8 @@ public final class AofWriter implements AutoCloseable {
         long frame = from.polledAddress();
         long limit = frame + from.polledBytes();
         while (frame < limit) {
-            // A rewrite sets `pending` before any record after its cut is appended, so this check cannot miss the cut.
+            // A rewrite sets `pendingRewrite` before any record after its cut is appended, so this check cannot
+            // miss the cut.
             var cut = pendingRewrite;
             if (cut != null && cut.journalPosition() == position && cut.resetGeneration() == resetGeneration) {
                 flush();

@@ -31,7 +31,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     private @Nullable Output output;
     private long writtenBytes;
 
-    /// The increment that begins where the new base ends; set before `rotated`.
+    /// The increment that begins where the new base ends; set before `rotationLatch`.
     private volatile Manifest.@Nullable Entry firstIncrement;
 
     private volatile boolean isSuperseded;

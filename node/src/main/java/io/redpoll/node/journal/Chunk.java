@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 /// offset where its frame would have begun. From then on `tail` stays beyond `capacity`, so that an appender with a
 /// stale reference cannot reserve space here.
 ///
-/// A chunk may be reused. `base` is set before `tail` is reset, and appenders read `base` after they reserve. So if an
-/// appender with a stale reference does get space, it appends correctly to the reused chunk.
+/// A chunk may be reused. `startPosition` is set before `tail` is reset, and appenders read `startPosition`
+/// after they reserve. So if an appender with a stale reference does get space, it appends correctly to the
+/// reused chunk.
 final class Chunk {
     private static final VarHandle TAIL;
 
@@ -37,7 +38,7 @@ final class Chunk {
     /// Bytes in use once the chunk is sealed; unknown before that.
     volatile long sealedBytes = Long.MAX_VALUE;
 
-    /// The next chunk; set after `limit`.
+    /// The next chunk; set after `sealedBytes`.
     volatile @Nullable Chunk next;
 
     // Guarded by the journal's lock: the number of readers at this chunk, and whether the journal still needs it.

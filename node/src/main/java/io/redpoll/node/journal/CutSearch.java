@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 /// Not thread-safe; for one walk.
 final class CutSearch implements AofWalk.Visitor {
     /// @param fileOffset the byte where the first record to be cut begins
-    /// @param keptBytes the new length of the file: less than `at` if the batch's annotation is cut off, too
+    /// @param keptBytes the new length of the file: less than `fileOffset` if the batch's annotation is cut
+    ///     off, too
     /// @param cutLine the annotation to append after the cut; empty if none is needed
     /// @param db the database that is selected at this point
     /// @param journalPosition the record's position in the journal

@@ -11,8 +11,8 @@ public final class BlockMover {
 
     private final SlabCache allocationCache;
 
-    /// The cache to which old blocks are freed. It is separate from `cache`, which would otherwise reuse the blocks
-    /// that were just freed.
+    /// The cache to which old blocks are freed. It is separate from `allocationCache`, which would otherwise
+    /// reuse the blocks that were just freed.
     private final SlabCache freeingCache;
 
     private final Evacuation evacuation;

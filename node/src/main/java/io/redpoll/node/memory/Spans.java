@@ -53,8 +53,8 @@ final class Spans {
     /// The regions that have not changed since their free spans were discarded.
     private final BitSet trimmedRegions = new BitSet();
 
-    /// Regions with nothing in use. `warm` regions still have their pages; `cold` regions have returned them to the
-    /// system.
+    /// Regions with nothing in use. `warmEmptyRegions` still have their pages; `coldEmptyRegions` have returned
+    /// them to the system.
     private final ArrayDeque<Integer> warmEmptyRegions = new ArrayDeque<>();
     private final ArrayDeque<Integer> coldEmptyRegions = new ArrayDeque<>();
 

@@ -61,7 +61,7 @@ final class SlotChanges implements AutoCloseable {
     private final Set<byte[]> staleKeys = new TreeSet<>(Arrays::compareUnsigned);
     private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount(STALE_BYTES_MAX);
 
-    /// The slot that is partly copied: its keys whose hash is below `hashEnd`, unsigned.
+    /// The slot that is partly copied: its keys whose hash is below `copiedHashEnd`, unsigned.
     private int partialSlot = -1;
 
     private long copiedHashEnd;

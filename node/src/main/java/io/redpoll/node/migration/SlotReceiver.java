@@ -219,8 +219,8 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         /// The slots of the transfer; empty until they are known.
         private volatile BitSet arrivingSlots = new BitSet();
 
-        /// This node's `ServingState.masterPeriod()` when the transfer began. If that value changes, some received
-        /// keys may have been lost.
+        /// This node's `ServingState.masterGeneration()` when the transfer began. If that value changes, some
+        /// received keys may have been lost.
         private long masterPeriod;
 
         /// The number of flushes before the first key arrived.

@@ -73,7 +73,7 @@ public final class Rewriter implements AutoCloseable {
     /// Consecutive failures; cancelled rewrites do not count.
     private final AtomicInteger consecutiveFailures = new AtomicInteger();
 
-    /// Like `failures`, with the cancelled rewrites.
+    /// Like `consecutiveFailures`, with the cancelled rewrites.
     private final AtomicInteger consecutiveUnfinished = new AtomicInteger();
 
     private volatile long lastFailedNs;

@@ -81,7 +81,8 @@ public final class Channels {
     /// When a master's writes will have had as much time as its slow messages. Used by the thread that applies them.
     private long masterCatchUpEndNs = System.nanoTime();
 
-    /// The patterns of `listeners` again, for publishers. Walking a hash table takes as long as at its largest size.
+    /// The patterns of `subscribersByKind` again, for publishers. Walking a hash table takes as long as at its
+    /// largest size.
     private final Set<Name> patterns = new ConcurrentSkipListSet<>();
 
     /// The length of all patterns together.

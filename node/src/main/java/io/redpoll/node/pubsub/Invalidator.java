@@ -70,7 +70,7 @@ public final class Invalidator {
 
     private @Nullable Session currentSession;
 
-    /// The client's own session. It differs from `current` if the commands run on another thread.
+    /// The client's own session. It differs from `currentSession` if the commands run on another thread.
     private @Nullable Session writingSession;
 
     private boolean isReplying;

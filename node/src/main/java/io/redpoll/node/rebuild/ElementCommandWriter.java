@@ -130,8 +130,8 @@ final class ElementCommandWriter {
         }
 
         void endCommand() {
-            // Inserting the array header moves all bytes after it. To avoid that for a large element, `add` has already
-            // written its header.
+            // Inserting the array header moves all bytes after it. To avoid that for a large element,
+            // `beginElement` has already written its header.
             if (elementCount > 0 && !isSingleLargeElement) {
                 out.insertArrayHeader(commandStartOffset, 2 + argumentsPerElement * elementCount);
             }

@@ -116,8 +116,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Whether the rest of its requests waits until the event loop has served its other clients.
     private boolean hasYielded;
 
-    /// Whether the turn that began at `turnBeganNs` continues with the next bytes. With TLS, one socket read can
-    /// deliver thousands of records.
+    /// Whether the time slice that began at `timeSliceBeganNs` continues with the next bytes. With TLS, one
+    /// socket read can deliver thousands of records.
     private boolean isTimeSliceOpen;
 
     private long timeSliceBeganNs;

@@ -45,7 +45,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
     private final Runnable onSent;
     private final Queue<Reply> waitingReplies = new ArrayDeque<>();
 
-    /// The size of the buffers in `waiting`. Changed by the event loop only.
+    /// The size of the buffers in `waitingReplies`. Changed by the event loop only.
     private final AtomicLong waitingBytes = new AtomicLong();
 
     /// The rest of the large buffers: their unused and their sent parts. Changed by the event loop only.

@@ -61,7 +61,7 @@ final class Directory {
         }
     }
 
-    /// Like [Segment#move(Mover, long)].
+    /// Like [Segment#move(BlockMover, long)].
     static long move(BlockMover mover, long directory) {
         return encodeWord(mover.move(address(directory), bytes(depth(directory))), depth(directory));
     }

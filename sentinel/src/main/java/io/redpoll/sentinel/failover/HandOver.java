@@ -227,7 +227,7 @@ final class HandOver {
         return false;
     }
 
-    /// Limits the election to the chosen successor. Call it only after `prepare` has succeeded.
+    /// Limits the election to the chosen successor. Call it only after `tryPrepare` has succeeded.
     Ballot.Candidacy candidacy() {
         return Ballot.Candidacy.of(Objects.requireNonNull(successor).getId(), request.getForce());
     }

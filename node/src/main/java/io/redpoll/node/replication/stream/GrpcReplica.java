@@ -279,7 +279,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private void sendPending() {
         isWakeRequested = false;
         if (feed.hasEnded()) {
-            close(); // `isScheduled` stays set, so this does not run again
+            close(); // `isSendScheduled` stays set, so this does not run again
             return;
         }
         try {

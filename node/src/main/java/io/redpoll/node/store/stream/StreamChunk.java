@@ -10,7 +10,7 @@ import java.util.function.IntFunction;
 /// ```
 /// master  entries · deleted entries · n · n names of fields · 0
 /// entry   flags · ms less the chunk's · seq less the chunk's
-///         · n values, if SAME_FIELDS; else n · n names each with its value
+///         · n values, if FLAG_SAME_FIELDS; else n · n names each with its value
 ///         · entries of the listpack so far
 /// ```
 ///

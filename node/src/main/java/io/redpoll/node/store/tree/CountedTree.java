@@ -147,7 +147,7 @@ public class CountedTree {
         return top;
     }
 
-    /// The rank after the leaf that [#move(Mover, long, long)] has reached.
+    /// The rank after the leaf that [#move(BlockMover, long, long)] has reached.
     public long rankAfterMove() {
         return rankAfterMove;
     }
