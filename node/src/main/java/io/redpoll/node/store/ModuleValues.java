@@ -49,7 +49,7 @@ public final class ModuleValues {
         Memory.putLong(KeyRecord.valueAddress(record), root);
     }
 
-    /// Stores the new root of a value that was claimed or created.
+    /// Stores the new root of a value, after [#findForWrite] or [#create].
     public void setRoot(Slice key, long root) {
         Memory.putLong(KeyRecord.valueAddress(access.table().find(key)), root);
     }
