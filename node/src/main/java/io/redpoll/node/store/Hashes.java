@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 /// changes. The other methods apply to the opened one.
 ///
 /// A hash with few, short fields is packed in the key's record. A larger one, or one with fields that expire, has a
-/// table with a record for each field. Expired fields count as missing; they are removed when the hash is claimed. Used
+/// table with a record for each field. Expired fields count as missing; they are removed when the hash is written. Used
 /// by one thread, with the slot of the opened key locked. Arguments must not point into the store.
 public final class Hashes {
     /// The maximum expiry time of a field. Redis has 48 bits for it, but uses only 46 (t_hash.c).

@@ -49,7 +49,7 @@ public final class Streams extends StreamEditor {
         return foundRecord != 0;
     }
 
-    /// Creates an empty stream at the claimed key, which does not exist.
+    /// Creates an empty stream at the opened key, which does not exist.
     public void create() {
         table.create(key, KIND, EMPTY_BYTES, Strings.NO_EXPIRY);
         record = table.find(key);

@@ -137,7 +137,7 @@ public final class Strings {
         return length;
     }
 
-    /// Creates a string of that length, at a claimed key that does not exist. The caller must write its bytes.
+    /// Creates a string of that length, at a key that was just not found. The caller must write its bytes.
     long create(Slice key, long length) {
         return table.create(key, Type.STRING, length, NO_EXPIRY);
     }
