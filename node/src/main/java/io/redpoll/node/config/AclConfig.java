@@ -8,7 +8,7 @@ import java.util.List;
 /// Settings of users and their permissions.
 ///
 /// @param users a name and its rules for each line that defines a user
-/// @param aclFile `aclfile`: where users are kept instead; empty for none
+/// @param aclFile where users are kept instead; empty for none
 /// @param allowsAllChannels `acl-pubsub-default`: whether new users may use every channel
 /// @param logLengthMax `acllog-max-len`
 /// @param auditLogFile `audit-log`: the file for logins, refusals and administrative commands; empty for none; our own
