@@ -74,7 +74,7 @@ public final class StallingDisk implements AutoCloseable {
         return (Disk) Proxy.newProxyInstance(
                 Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, (proxy, method, arguments) -> {
                     var result = call(system, method, arguments);
-                    boolean isIncrement = method.getName().equals("append")
+                    boolean isIncrement = method.getName().equals("openForAppend")
                             && ((Path) arguments[0]).toString().contains(".incr.");
                     return isIncrement ? file((Disk.DiskFile) result) : result;
                 });
