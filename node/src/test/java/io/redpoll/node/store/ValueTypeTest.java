@@ -38,7 +38,7 @@ class ValueTypeTest {
     private static final String BAD_DATA = "-ERR Bad data format";
     private static final int DAMAGED_PAYLOADS = 20;
 
-    /// Half of the damage is done within this many bytes, where the lengths and counts are.
+    /// Half of the damage goes to this many bytes at the start, because they hold the lengths and counts.
     private static final int HEADER_BYTES = 64;
 
     private static final int FILLERS = 200;
