@@ -180,7 +180,7 @@ public final class Node implements AutoCloseable {
                 new ShutdownRewrite(persistence.recovery(), persistence.rewriter()),
                 new ShutdownFailover(shardMember, control, peers.sentinels, shutdownSeconds),
                 dispatch.pauses,
-                new ShutdownCatchUp(shardMember, dispatch.pauses, shutdownSeconds),
+                new ShutdownCatchUp(shardMember, dispatch.pauses, replication.writeBarrier, shutdownSeconds),
                 persistence.saver(),
                 storage.keyspace.locks(),
                 this);
@@ -241,7 +241,7 @@ public final class Node implements AutoCloseable {
                 this::applyMap,
                 cluster == null ? null : cluster.slotOwnership(),
                 cluster == null ? null : cluster.controlLink()));
-        services.add(new BackupService(shardMember));
+        services.add(new BackupService(shardMember, persistence.saver(), core.clock()));
         if (cluster != null) {
             services.addAll(cluster.createPeerServices(clients.channels));
         }

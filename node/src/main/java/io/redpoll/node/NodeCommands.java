@@ -113,6 +113,7 @@ final class NodeCommands {
                 new ConfigCommands(config, core.counters()::reset),
                 new MigrateCommands(replication.migrator, state::masterGeneration)));
         families.addAll(replication.member.createCommands(
+                core.commands(),
                 master -> ReplicationConfig.recordMaster(config, () -> master),
                 cluster == null ? null : cluster.controlLink(),
                 cluster == null ? otherKeys -> null : cluster::deleteOldCopies));

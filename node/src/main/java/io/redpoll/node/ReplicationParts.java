@@ -6,10 +6,15 @@ import io.redpoll.node.config.ClusterConfig;
 import io.redpoll.node.config.Config;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
+import io.redpoll.node.dispatch.WriteBarrier;
 import io.redpoll.node.migration.KeyMigrator;
+import io.redpoll.node.replication.EpochPersistence;
+import io.redpoll.node.replication.FailoverPause;
 import io.redpoll.node.replication.ReplicaBroadcast;
 import io.redpoll.node.replication.ShardMember;
+import io.redpoll.node.replication.stream.DataReplacement;
 import io.redpoll.node.replication.stream.LocalData;
+import io.redpoll.node.replication.stream.ReplicaAppliers;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.NodeEntry;
 import java.io.IOException;
@@ -20,6 +25,7 @@ final class ReplicationParts {
     final NodeEntry announcedNode;
 
     final ShardMember member;
+    final WriteBarrier writeBarrier;
     final KeyMigrator migrator;
 
     /// Sends published messages to the replicas.
@@ -40,35 +46,32 @@ final class ReplicationParts {
         var identity = storage.identity;
         announcedNode = createAnnouncement(config, identity.nodeId(), storage.stateDirectory);
         var data = new LocalData(
-                core.state(),
-                core.keyspace(),
-                core.journal(),
-                core.clock(),
-                core.commands(),
-                dispatch.dispatchers,
-                dispatch.appliers,
-                observers.keyspaceObservers,
-                observers.keyWaits,
-                dispatch.pauses,
-                dispatch.evictions,
-                maintenance.expirer,
-                persistence.snapshotStarter(),
-                persistence.recovery(),
-                persistence.rewriter(),
-                persistence.saver(),
-                MonotonicClock.SYSTEM);
+                core.state(), core.keyspace(), core.journal(), persistence.recovery(), MonotonicClock.SYSTEM);
+        var snapshots = persistence.snapshotStarter();
+        var replacement = new DataReplacement(
+                data, dispatch.appliers, observers.keyspaceObservers, snapshots, persistence.rewriter());
+        var appliers = new ReplicaAppliers(
+                data, core.commands(), dispatch.appliers, dispatch.dispatchers, snapshots, replacement);
+        writeBarrier = new WriteBarrier(core.keyspace(), dispatch.evictions, maintenance.expirer);
         member = new ShardMember(
                 identity,
-                new ShardMember.Address(announcedNode.getHost(), announcedNode.getPort(), announcedNode.getPeerPort()),
+                announcedNode,
                 peers.channels,
                 peers.tls,
                 data,
+                appliers,
+                replacement,
+                new EpochPersistence(data, snapshots, persistence.rewriter()),
+                snapshots,
+                persistence.saver(),
                 clients.sessions,
+                observers.keyWaits,
+                new FailoverPause(core.state(), dispatch.pauses, core.timer()),
+                writeBarrier,
                 () -> ReplicationConfig.of(config),
                 storage.stateDirectory.path(),
                 storage.disk,
                 storage.random,
-                core.timer(),
                 peers.sentinels,
                 () -> core.state().slotMap().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
         member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.recordMaster(config, master)));

@@ -5,6 +5,7 @@ import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import io.redpoll.node.config.RdbVersion;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.replication.ShardMember;
 import io.redpoll.platform.time.MonotonicClock;
@@ -41,6 +42,8 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private static final long SEND_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(5);
 
     private final ShardMember member;
+    private final Saver saver;
+    private final Clock wallClock;
     private final MonotonicClock clock;
     private final ServerCallStreamObserver<BackupReply> replies;
     private final Thread thread;
@@ -54,8 +57,15 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private long lastSentAtNs;
     private String failureReason = "the data could not be written: the log says why";
 
-    BackupSending(ShardMember member, ServerCallStreamObserver<BackupReply> replies, MonotonicClock clock) {
+    BackupSending(
+            ShardMember member,
+            Saver saver,
+            Clock wallClock,
+            ServerCallStreamObserver<BackupReply> replies,
+            MonotonicClock clock) {
         this.member = member;
+        this.saver = saver;
+        this.wallClock = wallClock;
         this.clock = clock;
         this.replies = replies;
         this.thread = Thread.ofPlatform().name("backup").daemon().unstarted(this::run);
@@ -72,13 +82,11 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     private void run() {
         try {
-            var file = member.data()
-                    .saver()
-                    .write(
-                            new Saver.Contents(true, true, RdbVersion.AUTO),
-                            this::awaitSnapshotRequest,
-                            this::onSnapshotStart,
-                            this::isCancelled);
+            var file = saver.write(
+                    new Saver.Contents(true, true, RdbVersion.AUTO),
+                    this::awaitSnapshotRequest,
+                    this::onSnapshotStart,
+                    this::isCancelled);
             if (file == null) {
                 replies.onError(Status.ABORTED.withDescription(failureReason).asRuntimeException());
                 return;
@@ -146,7 +154,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
                         .setShardId(member.shardId())
                         .setNodeId(member.nodeId())
                         .setPosition(member.data().position())
-                        .setTimeMs(member.data().clock().nowMs())
+                        .setTimeMs(wallClock.nowMs())
                         .setKeys(member.data().keyCount()))
                 .build());
         lastSentAtNs = clock.nowNs();

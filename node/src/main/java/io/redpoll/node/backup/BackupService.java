@@ -3,6 +3,8 @@ package io.redpoll.node.backup;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.redpoll.node.metrics.Clock;
+import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.replication.ShardMember;
 import io.redpoll.proto.rpc.BackupGrpc;
 import io.redpoll.proto.rpc.BackupReply;
@@ -15,16 +17,21 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     private static final int CONCURRENT_BACKUPS_MAX = 4;
 
     private final ShardMember member;
+    private final Saver saver;
+    private final Clock wallClock;
     private final Semaphore backupPermits = new Semaphore(CONCURRENT_BACKUPS_MAX);
 
-    public BackupService(ShardMember member) {
+    public BackupService(ShardMember member, Saver saver, Clock wallClock) {
         this.member = member;
+        this.saver = saver;
+        this.wallClock = wallClock;
     }
 
     @Override
     public StreamObserver<BackupRequest> snapshot(StreamObserver<BackupReply> observer) {
         var replies = (ServerCallStreamObserver<BackupReply>) observer;
-        var sender = new BackupSending(member, replies, member.data().monotonicClock());
+        var sender = new BackupSending(
+                member, saver, wallClock, replies, member.data().monotonicClock());
         if (!backupPermits.tryAcquire()) {
             sender.abort();
             replies.onError(Status.RESOURCE_EXHAUSTED

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Both pauses have a time limit. The first lasts at most the time requested for the hand-over. The second ends
 /// [#ELECTION_WAIT_MS_MAX] after the first promise, even if there are several elections; after that, clients get the
 /// error that the cluster is down. Safe for any thread.
-final class FailoverPause {
+public final class FailoverPause {
     static final long ELECTION_WAIT_MS_MAX = 2_000;
 
     private final ServingState state;
@@ -29,7 +29,7 @@ final class FailoverPause {
     private long electionWaitNumber;
     private boolean isMasterKnown = true;
 
-    FailoverPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
+    public FailoverPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
         this.state = state;
         this.pauses = pauses;
         this.timer = timer;

@@ -1,5 +1,6 @@
 package io.redpoll.node.replication;
 
+import io.redpoll.node.dispatch.WriteBarrier;
 import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.StrictGate;
@@ -13,12 +14,19 @@ final class HandOver {
     private static final long CONFIRMATION_NS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
 
     private final LocalData data;
+    private final WriteBarrier writeBarrier;
     private final ConnectedReplicas replicas;
     private final StrictGate strictGate;
     private final FailoverPause failoverPause;
 
-    HandOver(LocalData data, ConnectedReplicas replicas, StrictGate strictGate, FailoverPause failoverPause) {
+    HandOver(
+            LocalData data,
+            WriteBarrier writeBarrier,
+            ConnectedReplicas replicas,
+            StrictGate strictGate,
+            FailoverPause failoverPause) {
         this.data = data;
+        this.writeBarrier = writeBarrier;
         this.replicas = replicas;
         this.strictGate = strictGate;
         this.failoverPause = failoverPause;
@@ -32,7 +40,7 @@ final class HandOver {
     boolean pauseWrites(long durationMs, BooleanSupplier isCancelled) {
         boolean isStrict = strictGate.config().isStrict();
         failoverPause.pauseWrites(durationMs, isStrict);
-        if (!data.awaitRunningWrites(isCancelled)) {
+        if (!writeBarrier.awaitRunningWrites(isCancelled)) {
             return false;
         }
         replicas.quorum().askForAcknowledgements(data.monotonicClock().nowNs());

@@ -7,7 +7,7 @@ import io.redpoll.node.replication.stream.DataLossPolicy;
 import io.redpoll.node.replication.stream.GrpcLink;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
-import io.redpoll.node.replication.stream.ReplicaData;
+import io.redpoll.node.replication.stream.ReplicaAppliers;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Lease;
 import io.redpoll.node.shard.Master;
@@ -34,6 +34,7 @@ final class MasterLinks implements AutoCloseable {
     private static final long IDLE_TIMEOUT_MS_MAX = 5_000;
 
     private final LocalData data;
+    private final ReplicaAppliers appliers;
     private final NodeIdentity identity;
     private final Master ownAddress;
     private final PeerChannels peerChannels;
@@ -51,6 +52,7 @@ final class MasterLinks implements AutoCloseable {
 
     MasterLinks(
             LocalData data,
+            ReplicaAppliers appliers,
             NodeIdentity identity,
             Master ownAddress,
             PeerChannels peerChannels,
@@ -59,6 +61,7 @@ final class MasterLinks implements AutoCloseable {
             Lease lease,
             DataLossPolicy dataLossPolicy) {
         this.data = data;
+        this.appliers = appliers;
         this.identity = identity;
         this.ownAddress = ownAddress;
         this.peerChannels = peerChannels;
@@ -105,7 +108,7 @@ final class MasterLinks implements AutoCloseable {
                 config.get().priority() == 0,
                 Math.clamp(timeoutMs, IDLE_TIMEOUT_MS_MIN, IDLE_TIMEOUT_MS_MAX),
                 timeoutMs);
-        var replicaData = new ReplicaData(data, dataLossPolicy, publication -> onPublication.accept(publication));
+        var replicaData = appliers.forGrpc(dataLossPolicy, publication -> onPublication.accept(publication));
         return new GrpcLink(
                 data,
                 replicaData,

@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
+import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.GrpcLink;
 import io.redpoll.node.replication.stream.GrpcReplica;
@@ -36,6 +37,7 @@ final class ReplicaAdmission {
     private final NodeIdentity identity;
     private final Master ownAddress;
     private final LocalData data;
+    private final SnapshotStarter snapshots;
     private final ConnectedReplicas replicas;
     private final BooleanSupplier hasSentinels;
 
@@ -48,6 +50,7 @@ final class ReplicaAdmission {
             NodeIdentity identity,
             Master ownAddress,
             LocalData data,
+            SnapshotStarter snapshots,
             ConnectedReplicas replicas,
             BooleanSupplier hasSentinels) {
         this.role = role;
@@ -56,6 +59,7 @@ final class ReplicaAdmission {
         this.identity = identity;
         this.ownAddress = ownAddress;
         this.data = data;
+        this.snapshots = snapshots;
         this.replicas = replicas;
         this.hasSentinels = hasSentinels;
     }
@@ -162,8 +166,8 @@ final class ReplicaAdmission {
                 return null;
             }
             var term = new Feed.Term(ownAddress, identity.shardId(), identity.replacedShardId(), upstream);
-            var replica =
-                    new GrpcReplica(data, replicas, term, hello, host, replicaStream, loop, currentRole::upstreamChain);
+            var replica = new GrpcReplica(
+                    data, snapshots, replicas, term, hello, host, replicaStream, loop, currentRole::upstreamChain);
             replicas.add(replica);
             return replica;
         }

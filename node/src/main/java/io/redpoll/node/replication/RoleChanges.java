@@ -3,11 +3,9 @@ package io.redpoll.node.replication;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.journal.AofLoadResult;
-import io.redpoll.node.journal.EpochTable;
-import io.redpoll.node.replication.stream.FullSync;
+import io.redpoll.node.replication.stream.DataReplacement;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
-import io.redpoll.node.replication.stream.ReassemblyBuffer;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
 import io.redpoll.node.shard.ShardAssignment;
@@ -40,6 +38,8 @@ final class RoleChanges {
     private final RoleEffects effects;
     private final NodeIdentity identity;
     private final LocalData data;
+    private final DataReplacement replacement;
+    private final EpochPersistence epochPersistence;
     private final MasterLinks masterLinks;
     private final StandaloneRole standaloneRole;
     private final ReplyGates replyGates;
@@ -58,6 +58,8 @@ final class RoleChanges {
             RoleEffects effects,
             NodeIdentity identity,
             LocalData data,
+            DataReplacement replacement,
+            EpochPersistence epochPersistence,
             MasterLinks masterLinks,
             StandaloneRole standaloneRole,
             ReplyGates replyGates,
@@ -68,6 +70,8 @@ final class RoleChanges {
         this.effects = effects;
         this.identity = identity;
         this.data = data;
+        this.replacement = replacement;
+        this.epochPersistence = epochPersistence;
         this.masterLinks = masterLinks;
         this.standaloneRole = standaloneRole;
         this.replyGates = replyGates;
@@ -84,7 +88,7 @@ final class RoleChanges {
             startFiles = StartFiles.of(loaded, data, identity, replyGates.strictConfig());
             masterLinks.setCaughtUp(startFiles.areComplete());
             if (loaded != null && loaded.isEdited()) {
-                effects.markAofEdited();
+                epochPersistence.markAofEdited();
             }
             if (!data.state().isClusterEnabled()) {
                 replyGates.writeLease().holdRepliesUntilTerms();
@@ -139,10 +143,7 @@ final class RoleChanges {
                 }
             }
             masterLinks.stop();
-            try (var buffer = new ReassemblyBuffer();
-                    var emptySync = new FullSync(data, 0, EpochTable.EMPTY, buffer, 0, () -> false)) {
-                emptySync.replaceData();
-            }
+            replacement.replaceByEmptyData();
             identity.leaveShard();
             masterLinks.setCaughtUp(false);
             return null;

@@ -1,6 +1,8 @@
 package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
+import io.redpoll.node.dispatch.KeyWaits;
+import io.redpoll.node.dispatch.WriteBarrier;
 import io.redpoll.node.error.CommandException;
 import io.redpoll.node.replication.psync.PsyncReplicas;
 import io.redpoll.node.replication.stream.ConnectedReplicas;
@@ -29,6 +31,9 @@ final class RoleEffects implements ShardRole.Effects {
     private final NodeIdentity identity;
     private final Master ownAddress;
     private final LocalData data;
+    private final EpochPersistence epochPersistence;
+    private final WriteBarrier writeBarrier;
+    private final KeyWaits keyWaits;
     private final ConnectedReplicas replicas;
     private final PsyncReplicas psyncReplicas;
     private final ReplicaWaits replicaWaits;
@@ -45,8 +50,6 @@ final class RoleEffects implements ShardRole.Effects {
     /// master since.
     private @Nullable Master lastMaster;
 
-    private boolean wasAofEdited;
-
     /// @param ownAddress the id and address under which other nodes would follow this node
     /// @param isMonitored whether sentinels have watched this node, even if they do not reach it now
     RoleEffects(
@@ -54,6 +57,9 @@ final class RoleEffects implements ShardRole.Effects {
             NodeIdentity identity,
             Master ownAddress,
             LocalData data,
+            EpochPersistence epochPersistence,
+            WriteBarrier writeBarrier,
+            KeyWaits keyWaits,
             ConnectedReplicas replicas,
             PsyncReplicas psyncReplicas,
             ReplicaWaits replicaWaits,
@@ -69,6 +75,9 @@ final class RoleEffects implements ShardRole.Effects {
         this.identity = identity;
         this.ownAddress = ownAddress;
         this.data = data;
+        this.epochPersistence = epochPersistence;
+        this.writeBarrier = writeBarrier;
+        this.keyWaits = keyWaits;
         this.replicas = replicas;
         this.psyncReplicas = psyncReplicas;
         this.replicaWaits = replicaWaits;
@@ -80,11 +89,6 @@ final class RoleEffects implements ShardRole.Effects {
         this.lostWritesCheck = lostWritesCheck;
         this.sessions = sessions;
         this.isMonitored = isMonitored;
-    }
-
-    /// Notes that the start has found an edited log, whose epochs do not count until it has a new base.
-    void markAofEdited() {
-        wasAofEdited = true;
     }
 
     @Override
@@ -131,7 +135,7 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public void awaitWrites() {
         failoverPause.onSteppedDown();
-        data.awaitRunningWrites();
+        writeBarrier.awaitRunningWrites();
     }
 
     @Override
@@ -139,7 +143,7 @@ final class RoleEffects implements ShardRole.Effects {
         replyGates.onSteppedDown(masterPeriod);
         replicas.endAll("the master stepped down: " + reason);
         replicaWaits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
-        data.keyWaits().failAll();
+        keyWaits.failAll();
     }
 
     /// Disconnects the clients of a replica before it serves as the master, so that its new clients stay connected.
@@ -162,30 +166,20 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public void runBetweenSnapshots(Runnable change) {
-        data.snapshots().runExclusively(change::run);
+        epochPersistence.runBetweenSnapshots(change);
     }
 
     @Override
     public void onEpochBegun() {
         replicas.beginEpoch();
         servingChecks.restartGracePeriod();
-        boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
-        if (wasAofEdited && isFirstEpoch && data.recovery().appendOnlyFile().isAppendOnly()) {
-            data.rewriter().requestFreshRewrite();
-        }
-        if (data.recovery().missingWrites().hasAny()) {
-            data.recovery().missingWrites().acceptLoss(data.journal().end());
-            if (data.recovery().appendOnlyFile().isAppendOnly()) {
-                data.rewriter()
-                        .requestFreshRewrite(); // a newer version could apply the write when it loads the present file
-            }
-        }
+        epochPersistence.onEpochBegun();
     }
 
     @Override
     public void onBecameMaster() {
         lastMaster = null;
-        data.keyWaits().resumeAll();
+        keyWaits.resumeAll();
         failoverPause.onMasterKnown();
     }
 

@@ -4,20 +4,27 @@ import io.grpc.BindableService;
 import io.redpoll.node.cluster.ControlLink;
 import io.redpoll.node.cluster.SlotMap;
 import io.redpoll.node.cluster.SlotOwnership;
+import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.config.JournalConfig;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.StrictConfig;
+import io.redpoll.node.dispatch.KeyWaits;
+import io.redpoll.node.dispatch.WriteBarrier;
 import io.redpoll.node.journal.AofLoadResult;
 import io.redpoll.node.journal.Disk;
 import io.redpoll.node.metrics.InfoSection;
+import io.redpoll.node.persistence.Saver;
+import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.replication.psync.PsyncReplicas;
 import io.redpoll.node.replication.psync.RedisMasters;
 import io.redpoll.node.replication.psync.SyncCommands;
 import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.DataLossPolicy;
+import io.redpoll.node.replication.stream.DataReplacement;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
+import io.redpoll.node.replication.stream.ReplicaAppliers;
 import io.redpoll.node.session.ReplyGate;
 import io.redpoll.node.session.Sessions;
 import io.redpoll.node.shard.Lease;
@@ -30,12 +37,12 @@ import io.redpoll.platform.tls.TlsContext;
 import io.redpoll.proto.cluster.HostAndPort;
 import io.redpoll.proto.peer.PeerChannels;
 import io.redpoll.proto.rpc.ClusterMap;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Publication;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -55,12 +62,6 @@ import org.jspecify.annotations.Nullable;
 /// - [ReplyGates] and [ReplicaWaits] keep clients waiting until their writes are safe.
 public final class ShardMember implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ShardMember.class.getName());
-
-    /// The address that this node announces.
-    ///
-    /// @param host empty to use the address that others see
-    /// @param peerPort where other processes connect, which in a cluster may be the TLS port
-    public record Address(String host, int port, int peerPort) {}
 
     private final NodeIdentity identity;
     private final LocalData data;
@@ -82,20 +83,28 @@ public final class ShardMember implements AutoCloseable {
     private final TakeOver takeOver;
     private final SentinelRequests sentinelRequests;
 
+    /// @param address the host and the ports that this node announces; an empty host means the one that others see
     /// @param tls encrypts links to Redis servers if `tls-replication` is on
     /// @param hasSentinels whether any sentinel monitors this node, or the cluster map lists it
     public ShardMember(
             NodeIdentity identity,
-            Address address,
+            NodeEntry address,
             PeerChannels peers,
             TlsContext tls,
             LocalData data,
+            ReplicaAppliers appliers,
+            DataReplacement replacement,
+            EpochPersistence epochPersistence,
+            SnapshotStarter snapshots,
+            Saver saver,
             Sessions sessions,
+            KeyWaits keyWaits,
+            FailoverPause pause,
+            WriteBarrier writeBarrier,
             Supplier<ReplicationConfig> config,
             Path directory,
             Disk disk,
             RandomGenerator random,
-            ScheduledExecutorService timer,
             WatchingSentinels sentinels,
             BooleanSupplier hasSentinels) {
         this.identity = identity;
@@ -103,12 +112,12 @@ public final class ShardMember implements AutoCloseable {
         this.config = config;
         this.sentinels = sentinels;
         var state = data.state();
-        var self = Master.ofNode(identity.nodeId(), address.host(), address.peerPort());
+        var self = Master.ofNode(identity.nodeId(), address.getHost(), address.getPeerPort());
         standaloneRole = new StandaloneRole(identity, data, config, directory, disk);
         BooleanSupplier isMonitored = () -> standaloneRole.hasSentinels() || hasSentinels.getAsBoolean();
 
         // The replicas, and the clients that wait for them.
-        psyncReplicas = new PsyncReplicas(replicas, data, config, random);
+        psyncReplicas = new PsyncReplicas(replicas, data, saver, config, random);
         replicaWaits = new ReplicaWaits(replicas, psyncReplicas, data);
         replyGates = new ReplyGates(data, identity, replicas, sentinels, isMonitored);
         replicas.addAckListener(replyGates);
@@ -117,11 +126,17 @@ public final class ShardMember implements AutoCloseable {
         // The link to the master.
         var lease = new Lease(data.monotonicClock());
         var dataLoss = new DataLossPolicy(
-                data, config, isMonitored, () -> replyGates.strictConfig().isStrict());
+                data,
+                saver,
+                config,
+                isMonitored,
+                () -> replyGates.strictConfig().isStrict());
         var redisMasters = new RedisMasters(
                 data,
+                appliers,
+                replacement,
                 identity,
-                address.port(),
+                address.getPort(),
                 config,
                 tls,
                 disk,
@@ -129,11 +144,10 @@ public final class ShardMember implements AutoCloseable {
                 replicas,
                 standaloneRole::isMonitoredReplica,
                 this::replaceLink);
-        masterLinks = new MasterLinks(data, identity, self, peers, config, redisMasters, lease, dataLoss);
+        masterLinks = new MasterLinks(data, appliers, identity, self, peers, config, redisMasters, lease, dataLoss);
         data.journal().file().addDurableListener(position -> masterLinks.onDurable());
 
         // The role.
-        var pause = new FailoverPause(state, data.pauses(), timer);
         var lostWritesCheck = new LostWritesCheck(data, identity, pause);
         currentRole = new CurrentRole(masterState, masterLinks, standaloneRole, data);
         servingChecks = new ServingChecks(currentRole, data, replicas, config, replyGates, dataLoss);
@@ -142,6 +156,9 @@ public final class ShardMember implements AutoCloseable {
                 identity,
                 self,
                 data,
+                epochPersistence,
+                writeBarrier,
+                keyWaits,
                 replicas,
                 psyncReplicas,
                 replicaWaits,
@@ -167,13 +184,15 @@ public final class ShardMember implements AutoCloseable {
                 effects,
                 identity,
                 data,
+                replacement,
+                epochPersistence,
                 masterLinks,
                 standaloneRole,
                 replyGates,
                 lostWritesCheck,
                 hasSentinels);
-        replicaAdmission =
-                new ReplicaAdmission(role, roleChanges, currentRole, identity, self, data, replicas, hasSentinels);
+        replicaAdmission = new ReplicaAdmission(
+                role, roleChanges, currentRole, identity, self, data, snapshots, replicas, hasSentinels);
         statusReporter = new StatusReporter(
                 identity,
                 address,
@@ -186,7 +205,7 @@ public final class ShardMember implements AutoCloseable {
                 servingChecks,
                 lostWritesCheck,
                 replicaAdmission);
-        var handOver = new HandOver(data, replicas, replyGates.strictGate(), pause);
+        var handOver = new HandOver(data, writeBarrier, replicas, replyGates.strictGate(), pause);
         failover = new Failover(
                 role, identity, self, data, replicas, masterLinks, replyGates.strictGate(), handOver, peers);
         takeOver = new TakeOver(role, currentRole, data, hasSentinels);
@@ -204,11 +223,12 @@ public final class ShardMember implements AutoCloseable {
     /// @param control null outside a cluster
     /// @param deleteLeftoverKeys see [ResetCommands]
     public List<Family> createCommands(
+            Supplier<CommandTable> commands,
             Consumer<Optional<HostAndPort>> onReplicaOf,
             @Nullable ControlLink control,
             Function<String, @Nullable String> deleteLeftoverKeys) {
         return List.of(
-                new SyncCommands(psyncReplicas, data, masterState, currentRole::hasAllData),
+                new SyncCommands(psyncReplicas, data, commands, masterState, currentRole::hasAllData),
                 new ResetCommands(roleChanges, masterState, data, control, deleteLeftoverKeys),
                 new ReplicationCommands(
                         currentRole, roleChanges, failover, data, replicas, replicaWaits, sentinels, onReplicaOf));

@@ -2,6 +2,7 @@ package io.redpoll.node.replication;
 
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.dispatch.Pauses;
+import io.redpoll.node.dispatch.WriteBarrier;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntSupplier;
@@ -17,14 +18,16 @@ public final class ShutdownCatchUp {
 
     private final ShardMember member;
     private final Pauses pauses;
+    private final WriteBarrier writeBarrier;
     private final IntSupplier timeoutSeconds;
     private boolean isWaiting;
     private boolean isAborted;
 
     /// @param timeoutSeconds `shutdown-timeout`; 0 to not wait
-    public ShutdownCatchUp(ShardMember member, Pauses pauses, IntSupplier timeoutSeconds) {
+    public ShutdownCatchUp(ShardMember member, Pauses pauses, WriteBarrier writeBarrier, IntSupplier timeoutSeconds) {
         this.member = member;
         this.pauses = pauses;
+        this.writeBarrier = writeBarrier;
         this.timeoutSeconds = timeoutSeconds;
     }
 
@@ -77,7 +80,7 @@ public final class ShutdownCatchUp {
     public CompletableFuture<Void> pauseWrites() {
         pauses.begin(ServingState.SHUTTING_DOWN);
         return CompletableFuture.runAsync(
-                member.data()::awaitRunningWrites,
+                writeBarrier::awaitRunningWrites,
                 Thread.ofPlatform().name("pausing").daemon()::start);
     }
 

@@ -6,6 +6,7 @@ import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.MasterState;
 import io.redpoll.node.shard.NodeIdentity;
+import io.redpoll.proto.rpc.NodeEntry;
 import io.redpoll.proto.rpc.Role;
 import io.redpoll.proto.rpc.StatusReply;
 import java.util.function.Supplier;
@@ -13,7 +14,7 @@ import java.util.function.Supplier;
 /// Describes this node to sentinels and tools. Safe for any thread, and takes no lock of the role.
 final class StatusReporter {
     private final NodeIdentity identity;
-    private final ShardMember.Address ownAddress;
+    private final NodeEntry ownAddress;
     private final LocalData data;
     private final Supplier<ReplicationConfig> config;
     private final MasterState masterState;
@@ -26,7 +27,7 @@ final class StatusReporter {
 
     StatusReporter(
             NodeIdentity identity,
-            ShardMember.Address ownAddress,
+            NodeEntry ownAddress,
             LocalData data,
             Supplier<ReplicationConfig> config,
             MasterState masterState,
@@ -85,9 +86,9 @@ final class StatusReporter {
                 .setPosition(data.position())
                 .setDurableOffset(data.journal().file().durable())
                 .setMasterId(link == null ? ownIdIfLastMaster() : link.master().id())
-                .setHost(ownAddress.host())
-                .setPort(ownAddress.port())
-                .setPeerPort(ownAddress.peerPort())
+                .setHost(ownAddress.getHost())
+                .setPort(ownAddress.getPort())
+                .setPeerPort(ownAddress.getPeerPort())
                 .setCaughtUp(effects.isCaughtUp())
                 .setNewerReplica(lostWritesCheck.newerReplicaId())
                 .setInFullSync(effects.isInFullSync())

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.grpc.stub.ServerCallStreamObserver;
+import io.redpoll.node.metrics.Clock;
 import io.redpoll.node.replication.TestNode;
 import io.redpoll.platform.time.MonotonicClock;
 import io.redpoll.proto.rpc.BackupReply;
@@ -41,8 +42,12 @@ class BackupSendingTest {
         var replies = new Replies();
         try (var node = new TestNode(directory, Ports.take())) {
             assertEquals("OK", node.call("SET k v"));
-            var sending =
-                    new BackupSending(node.member, replies, () -> TimeUnit.MINUTES.toNanos(minutes.incrementAndGet()));
+            var sending = new BackupSending(
+                    node.member,
+                    node.saver,
+                    Clock.SYSTEM,
+                    replies,
+                    () -> TimeUnit.MINUTES.toNanos(minutes.incrementAndGet()));
             sending.onNext(PREPARE);
             sending.onNext(CUT);
             Await.until("the end of the file", () -> replies.completed);
@@ -58,11 +63,11 @@ class BackupSendingTest {
     void preparedBackupDoesNotDelayTheFinalSave() {
         var replies = new Replies();
         try (var node = new TestNode(directory, Ports.take())) {
-            var sending = new BackupSending(node.member, replies, MonotonicClock.SYSTEM);
+            var sending = new BackupSending(node.member, node.saver, Clock.SYSTEM, replies, MonotonicClock.SYSTEM);
             sending.onNext(PREPARE);
             Await.until("the backup is prepared", () -> !replies.all.isEmpty());
 
-            assertTrue(node.member.data().saver().saveBeforeShutdown());
+            assertTrue(node.saver.saveBeforeShutdown());
 
             Await.until("the backup fails", () -> replies.failure != null);
             assertFalse(
@@ -76,8 +81,12 @@ class BackupSendingTest {
         var replies = new Replies();
         replies.isReady = false;
         try (var node = new TestNode(directory, Ports.take())) {
-            var sending =
-                    new BackupSending(node.member, replies, () -> TimeUnit.MINUTES.toNanos(minutes.incrementAndGet()));
+            var sending = new BackupSending(
+                    node.member,
+                    node.saver,
+                    Clock.SYSTEM,
+                    replies,
+                    () -> TimeUnit.MINUTES.toNanos(minutes.incrementAndGet()));
             sending.onNext(PREPARE);
             sending.onNext(CUT);
 

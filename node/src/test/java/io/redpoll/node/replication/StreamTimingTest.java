@@ -103,7 +103,7 @@ class StreamTimingTest {
         for (int i = 0; i < 4; i++) {
             master.call("SETRANGE key" + i + " 4000000 x");
         }
-        var snapshots = master.member.data().snapshots();
+        var snapshots = master.snapshots;
         var channel = PeerChannels.anonymous()
                 .builderForReplication("127.0.0.1", master.port)
                 .build();

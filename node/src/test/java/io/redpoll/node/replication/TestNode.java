@@ -21,6 +21,7 @@ import io.redpoll.node.config.SnapshotConfig;
 import io.redpoll.node.config.StrictConfig;
 import io.redpoll.node.dispatch.Expirer;
 import io.redpoll.node.dispatch.TransactionCommands;
+import io.redpoll.node.dispatch.WriteBarrier;
 import io.redpoll.node.family.BlockingListCommands;
 import io.redpoll.node.family.ExpiryCommands;
 import io.redpoll.node.family.HashCommands;
@@ -41,8 +42,10 @@ import io.redpoll.node.persistence.Rewriter;
 import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.replay.StoredLibraries;
+import io.redpoll.node.replication.stream.DataReplacement;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
+import io.redpoll.node.replication.stream.ReplicaAppliers;
 import io.redpoll.node.security.AclLog;
 import io.redpoll.node.security.AuditLog;
 import io.redpoll.node.security.PeerRights;
@@ -96,6 +99,8 @@ public final class TestNode implements AutoCloseable {
     final Journal journal;
     final Recovery recovery;
     final Rewriter rewriter;
+    public final Saver saver;
+    final SnapshotStarter snapshots;
     final Keyspace keyspace;
     final Sessions sessions = new Sessions();
     private final ServingState state;
@@ -147,7 +152,7 @@ public final class TestNode implements AutoCloseable {
                     StoredLibraries.NONE,
                     () -> new Keyspace(keyspaceConfig, slab, clock),
                     Throwable::printStackTrace);
-            var snapshots = new SnapshotStarter(keyspace, journal.file());
+            snapshots = new SnapshotStarter(keyspace, journal.file());
             rewriter = new Rewriter(
                     () -> SnapshotConfig.of(config),
                     keyspaceConfig::policy,
@@ -158,7 +163,7 @@ public final class TestNode implements AutoCloseable {
                     clock,
                     MonotonicClock.SYSTEM);
             expirer = dispatch.newExpirer(MonotonicClock.SYSTEM);
-            var saver = new Saver(
+            saver = new Saver(
                     () -> SnapshotConfig.of(config),
                     keyspaceConfig::policy,
                     recovery::positionToSave,
@@ -171,35 +176,32 @@ public final class TestNode implements AutoCloseable {
                     MonotonicClock.SYSTEM,
                     state,
                     () -> false);
+            var data = new LocalData(state, keyspace, journal, recovery, MonotonicClock.SYSTEM);
+            var replacement = new DataReplacement(data, dispatch.appliers(), dispatch.observers(), snapshots, rewriter);
             member = new ShardMember(
                     identity,
-                    new ShardMember.Address("127.0.0.1", port, port),
+                    NodeEntry.newBuilder()
+                            .setHost("127.0.0.1")
+                            .setPort(port)
+                            .setPeerPort(port)
+                            .build(),
                     peers,
                     new TlsContext(),
-                    new LocalData(
-                            state,
-                            keyspace,
-                            journal,
-                            clock,
-                            dispatch::table,
-                            dispatch.dispatchers(),
-                            dispatch.appliers(),
-                            dispatch.observers(),
-                            dispatch.keyWaits(),
-                            dispatch.pauses(),
-                            dispatch.evictions(),
-                            expirer,
-                            snapshots,
-                            recovery,
-                            rewriter,
-                            saver,
-                            MonotonicClock.SYSTEM),
+                    data,
+                    new ReplicaAppliers(
+                            data, dispatch::table, dispatch.appliers(), dispatch.dispatchers(), snapshots, replacement),
+                    replacement,
+                    new EpochPersistence(data, snapshots, rewriter),
+                    snapshots,
+                    saver,
                     sessions,
+                    dispatch.keyWaits(),
+                    new FailoverPause(state, dispatch.pauses(), timer),
+                    new WriteBarrier(keyspace, dispatch.evictions(), expirer),
                     () -> ReplicationConfig.of(config),
                     directory,
                     disk,
                     new SecureRandom(),
-                    timer,
                     new WatchingSentinels(MonotonicClock.SYSTEM),
                     () -> hasSentinels);
             member.configureStrictMode(StrictConfig.of(config));
@@ -231,7 +233,7 @@ public final class TestNode implements AutoCloseable {
                             state::masterGeneration),
                     new DumpCommands(() -> RdbVersion.AUTO),
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table))));
-            families.addAll(member.createCommands(master -> {}, null, otherKeys -> null));
+            families.addAll(member.createCommands(dispatch::table, master -> {}, null, otherKeys -> null));
             dispatch.commands(CommandTable.of(families.toArray(Family[]::new)));
             member.start(recovery.start((_, _) -> {}));
             timer.scheduleWithFixedDelay(member::tick, 100, 100, TimeUnit.MILLISECONDS);

@@ -72,6 +72,7 @@ final class PsyncLink implements MasterLink {
     private static final String VALKEY_VERSION = "9.0.0";
 
     private final RedisMasters redisMasters;
+    private final DataReplacement replacement;
     private final LocalData data;
     private final DataLossPolicy dataLossPolicy;
     private final Thread thread;
@@ -116,12 +117,14 @@ final class PsyncLink implements MasterLink {
     /// @param position the position up to which this node has the data of a Redis server
     PsyncLink(
             RedisMasters redisMasters,
+            DataReplacement replacement,
             Master master,
             boolean isCaughtUp,
             RedisPosition position,
             DataLossPolicy dataLossPolicy) {
         this.dataLossPolicy = dataLossPolicy;
         this.redisMasters = redisMasters;
+        this.replacement = replacement;
         this.data = redisMasters.data();
         this.master = master;
         this.isNewlyConfigured = master.mayReplaceData();
@@ -375,13 +378,14 @@ final class PsyncLink implements MasterLink {
             }
             newKeyspace.deleteAll();
             newKeyspace.loadLimit().beginReplication();
-            return new DataReplacement(data, newKeyspace, prepareNewEpoch())
-                    .runAfterDeletion(
-                            () -> data.recovery().loader().loadReceivedRdb(path, newKeyspace, () -> false, database),
-                            () -> isStopped);
+            return replacement.runAfterDeletion(
+                    newKeyspace,
+                    prepareNewEpoch(),
+                    () -> data.recovery().loader().loadReceivedRdb(path, newKeyspace, () -> false, database),
+                    () -> isStopped);
         }
         rejectEmptyMaster(newKeyspace, libraries, next);
-        return new DataReplacement(data, newKeyspace, prepareNewEpoch()).run(libraries, () -> isStopped);
+        return replacement.run(newKeyspace, prepareNewEpoch(), libraries, () -> isStopped);
     }
 
     private void receiveFile(RespClient connection, Path path) throws IOException {

@@ -37,6 +37,7 @@ public final class PsyncReplicas implements AutoCloseable {
     private final Semaphore fullSyncPermits = new Semaphore(FULL_SYNCS_MAX);
     private final ConnectedReplicas connectedReplicas;
     private final LocalData data;
+    private final Saver saver;
     private final Supplier<ReplicationConfig> config;
     private final RandomGenerator random;
 
@@ -50,10 +51,12 @@ public final class PsyncReplicas implements AutoCloseable {
     public PsyncReplicas(
             ConnectedReplicas connectedReplicas,
             LocalData data,
+            Saver saver,
             Supplier<ReplicationConfig> config,
             RandomGenerator random) {
         this.connectedReplicas = connectedReplicas;
         this.data = data;
+        this.saver = saver;
         this.config = config;
         this.random = random;
         this.checkedAtNs = data.monotonicClock().nowNs();
@@ -74,7 +77,7 @@ public final class PsyncReplicas implements AutoCloseable {
     }
 
     Saver saver() {
-        return data.saver();
+        return saver;
     }
 
     /// The present stream; null if there is none or it has ended.

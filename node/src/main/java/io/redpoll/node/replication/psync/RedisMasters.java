@@ -6,8 +6,10 @@ import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.replay.MasterStreamApplier;
 import io.redpoll.node.replication.stream.ConnectedReplicas;
 import io.redpoll.node.replication.stream.DataLossPolicy;
+import io.redpoll.node.replication.stream.DataReplacement;
 import io.redpoll.node.replication.stream.LocalData;
 import io.redpoll.node.replication.stream.MasterLink;
+import io.redpoll.node.replication.stream.ReplicaAppliers;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.NodeIdentity;
@@ -39,6 +41,8 @@ public final class RedisMasters implements AutoCloseable {
     private static final String ERROR_ARGUMENTS_REGEX = "(?s), with args beginning with.*";
 
     private final LocalData data;
+    private final ReplicaAppliers appliers;
+    private final DataReplacement replacement;
     private final NodeIdentity identity;
     private final int clientPort;
     private final Supplier<ReplicationConfig> config;
@@ -62,6 +66,8 @@ public final class RedisMasters implements AutoCloseable {
     ///     needs the other protocol (gRPC or PSYNC)
     public RedisMasters(
             LocalData data,
+            ReplicaAppliers appliers,
+            DataReplacement replacement,
             NodeIdentity identity,
             int clientPort,
             Supplier<ReplicationConfig> config,
@@ -72,6 +78,8 @@ public final class RedisMasters implements AutoCloseable {
             BooleanSupplier isMonitoredReplica,
             BiConsumer<MasterLink, Master> onProtocolSwitch) {
         this.data = data;
+        this.appliers = appliers;
+        this.replacement = replacement;
         this.identity = identity;
         this.clientPort = clientPort;
         this.config = config;
@@ -92,7 +100,8 @@ public final class RedisMasters implements AutoCloseable {
         boolean isUnchanged = journal.end() == journalEndAtLinkStop
                 && journal.epochs().equals(epochsAtLinkStop)
                 && !data.recovery().missingWrites().hasAny();
-        return new PsyncLink(this, master, caughtUp, isUnchanged ? positionAtLinkStop : RedisPosition.NONE, dataLoss);
+        return new PsyncLink(
+                this, replacement, master, caughtUp, isUnchanged ? positionAtLinkStop : RedisPosition.NONE, dataLoss);
     }
 
     /// Switches a link from gRPC to PSYNC, because the master is a Redis server.
@@ -133,8 +142,7 @@ public final class RedisMasters implements AutoCloseable {
     synchronized MasterStreamApplier applier() {
         var known = applier;
         if (known == null) {
-            known = new MasterStreamApplier(
-                    data.dispatchers().create(), data.keyspace().databaseCount(), this::onCommandFailed);
+            known = appliers.forPsync(this::onCommandFailed);
             applier = known;
         }
         return known;

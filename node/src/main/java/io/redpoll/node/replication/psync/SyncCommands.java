@@ -13,6 +13,7 @@ import com.google.common.base.Ascii;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
+import io.redpoll.node.command.CommandTable;
 import io.redpoll.node.command.Family;
 import io.redpoll.node.command.Group;
 import io.redpoll.node.error.CommandException;
@@ -21,6 +22,7 @@ import io.redpoll.node.session.ReplicaIntroduction;
 import io.redpoll.node.shard.MasterState;
 import io.redpoll.platform.bytes.Slice;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 
 /// Redis's own replication protocol, in which a redis-server, redis-cli or a tool follows this node.
 public final class SyncCommands implements Family {
@@ -37,13 +39,20 @@ public final class SyncCommands implements Family {
 
     private final PsyncReplicas replicas;
     private final LocalData data;
+    private final Supplier<CommandTable> commands;
     private final MasterState masterState;
     private final BooleanSupplier hasAllData;
 
     /// @param hasAllData whether this node is the master, or a replica that is connected to the master
-    public SyncCommands(PsyncReplicas replicas, LocalData data, MasterState masterState, BooleanSupplier hasAllData) {
+    public SyncCommands(
+            PsyncReplicas replicas,
+            LocalData data,
+            Supplier<CommandTable> commands,
+            MasterState masterState,
+            BooleanSupplier hasAllData) {
         this.replicas = replicas;
         this.data = data;
+        this.commands = commands;
         this.masterState = masterState;
         this.hasAllData = hasAllData;
     }
@@ -142,7 +151,7 @@ public final class SyncCommands implements Family {
 
     /// If `rename-command` has hidden UPGRADE, this node replies like Redis, so that the replica stays with PSYNC.
     private void requireKeys(Call call, int index) {
-        if (data.commands().get().find(UPGRADE) == null) {
+        if (commands.get().find(UPGRADE) == null) {
             throw unrecognizedOptionError(call, index);
         }
         if (data.state().is(ServingState.LOADING) || data.keyCount() == 0) {

@@ -3,6 +3,7 @@ package io.redpoll.node.replication.stream;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.config.ReplicationConfig;
 import io.redpoll.node.config.ReplicationConfig.OnDataLoss;
+import io.redpoll.node.persistence.Saver;
 import io.redpoll.node.shard.EpochTables;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.shard.MasterCheck;
@@ -26,6 +27,7 @@ public final class DataLossPolicy {
     private static final String FILE_PREFIX = "before-resync-";
 
     private final LocalData data;
+    private final Saver saver;
     private final Supplier<ReplicationConfig> config;
     private final BooleanSupplier hasSentinels;
     private final BooleanSupplier isStrict;
@@ -39,10 +41,12 @@ public final class DataLossPolicy {
     /// @param isStrict in strict mode, only an operator may discard acknowledged writes
     public DataLossPolicy(
             LocalData data,
+            Saver saver,
             Supplier<ReplicationConfig> config,
             BooleanSupplier hasSentinels,
             BooleanSupplier isStrict) {
         this.data = data;
+        this.saver = saver;
         this.config = config;
         this.hasSentinels = hasSentinels;
         this.isStrict = isStrict;
@@ -69,7 +73,7 @@ public final class DataLossPolicy {
         }
         Path file;
         try {
-            file = data.saver().saveCopy(FILE_PREFIX, isStopped);
+            file = saver.saveCopy(FILE_PREFIX, isStopped);
         } catch (IOException e) {
             refuseReads();
             throw new IOException(
@@ -97,7 +101,7 @@ public final class DataLossPolicy {
             return false;
         }
         try {
-            var file = data.saver().replaceCopy(FILE_PREFIX, isStopped);
+            var file = saver.replaceCopy(FILE_PREFIX, isStopped);
             if (file == null) {
                 return true;
             }

@@ -1,7 +1,12 @@
 package io.redpoll.node.replication.stream;
 
+import io.redpoll.node.changes.KeyspaceObservers;
 import io.redpoll.node.error.CommandException;
+import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Rewrite;
+import io.redpoll.node.persistence.Rewriter;
+import io.redpoll.node.persistence.SnapshotStarter;
+import io.redpoll.node.replay.Appliers;
 import io.redpoll.node.store.Keyspace;
 import java.io.IOException;
 import java.util.List;
@@ -9,15 +14,20 @@ import java.util.function.BooleanSupplier;
 import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
-/// The last step of a full resynchronization: replaces keys, functions and the journal's position at one moment. The
-/// old append-only file stays until the new one is complete.
+/// Replaces this node's data as a whole: by a master's, by an earlier state, or by nothing.
+///
+/// In the last step of a full resynchronization, keys, functions and the journal's position are replaced at one
+/// moment. The old append-only file stays until the new one is complete. Safe for any thread.
 public final class DataReplacement {
     private static final Logger LOG = Logger.getLogger(DataReplacement.class.getName());
     private static final long PERMIT_WAIT_MS = 50;
+    private static final long ROLLBACK_PERMIT_WAIT_MS = 200;
 
     private final LocalData data;
-    private final Keyspace newKeyspace;
-    private final Runnable resetJournal;
+    private final Appliers appliers;
+    private final KeyspaceObservers observers;
+    private final SnapshotStarter snapshots;
+    private final Rewriter rewriter;
 
     /// Loads the new keys.
     @FunctionalInterface
@@ -26,37 +36,82 @@ public final class DataReplacement {
         List<byte[]> run() throws IOException;
     }
 
-    /// @param newKeyspace the new keys; it contains the old ones afterwards
-    /// @param resetJournal run at the moment of the replacement, with all slots locked
-    public DataReplacement(LocalData data, Keyspace newKeyspace, Runnable resetJournal) {
+    public DataReplacement(
+            LocalData data,
+            Appliers appliers,
+            KeyspaceObservers observers,
+            SnapshotStarter snapshots,
+            Rewriter rewriter) {
         this.data = data;
-        this.newKeyspace = newKeyspace;
-        this.resetJournal = resetJournal;
+        this.appliers = appliers;
+        this.observers = observers;
+        this.snapshots = snapshots;
+        this.rewriter = rewriter;
+    }
+
+    /// Begins a full resynchronization. For the parameters, see the constructor of [FullSync].
+    FullSync beginFullSync(
+            long startPosition,
+            EpochTable history,
+            ReassemblyBuffer buffer,
+            long memoryBytes,
+            BooleanSupplier isCancelled)
+            throws IOException {
+        return new FullSync(data, appliers, this, startPosition, history, buffer, memoryBytes, isCancelled);
+    }
+
+    /// Deletes all keys, all function libraries and the journal's history.
+    public void replaceByEmptyData() throws IOException, InterruptedException {
+        try (var buffer = new ReassemblyBuffer();
+                var emptySync = beginFullSync(0, EpochTable.EMPTY, buffer, 0, () -> false)) {
+            emptySync.replaceData();
+        }
+    }
+
+    /// Returns to the data as of an earlier position of the journal.
+    ///
+    /// @return false if that is not possible, or was cancelled
+    boolean rollBackTo(long position, BooleanSupplier isCancelled) throws IOException, InterruptedException {
+        if (!acquireSnapshotPermit(ROLLBACK_PERMIT_WAIT_MS, isCancelled)) {
+            return false;
+        }
+        snapshots.beginApplying();
+        try {
+            return data.recovery().reloader().rollBackTo(position);
+        } finally {
+            observers.reportDataReplaced();
+            snapshots.endApplying();
+            snapshots.releasePermit();
+        }
     }
 
     /// Replaces all keys, all function libraries and the journal's position at one moment.
     ///
+    /// @param newKeyspace the new keys; it contains the old ones afterwards
+    /// @param resetJournal run at the moment of the replacement, with all slots locked
     /// @param libraries the texts of the new libraries of functions
     /// @param isCancelled asked repeatedly while this method waits for a running snapshot; if it returns true, the
     ///     replacement is cancelled
     /// @return false if it was cancelled, so that nothing was changed
     /// @throws IllegalStateException if a library cannot be loaded: nothing was changed
-    public boolean run(List<byte[]> libraries, BooleanSupplier isCancelled) throws InterruptedException {
+    public boolean run(Keyspace newKeyspace, Runnable resetJournal, List<byte[]> libraries, BooleanSupplier isCancelled)
+            throws InterruptedException {
         var replacementOfLibraries = prepareLibraries(libraries);
-        if (!acquireSnapshotPermit(isCancelled)) {
+        if (!acquireSnapshotPermit(PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
-        finishRewriteOrRelease(swapData(replacementOfLibraries));
+        finishRewriteOrRelease(swapData(newKeyspace, resetJournal, replacementOfLibraries));
         return true;
     }
 
-    /// Like [#run(List, BooleanSupplier)], if there is no memory for old and new data together: deletes the old data
-    /// before it loads the new.
+    /// Like [#run], if there is no memory for old and new data together: deletes the old data before it loads the
+    /// new.
     ///
     /// @throws IllegalStateException if the new data cannot be loaded: see [DataReloader#restoreDeletedData()]
-    public boolean runAfterDeletion(Loading loading, BooleanSupplier isCancelled)
+    public boolean runAfterDeletion(
+            Keyspace newKeyspace, Runnable resetJournal, Loading loading, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        if (!acquireSnapshotPermit(isCancelled)) {
+        if (!acquireSnapshotPermit(PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
@@ -70,10 +125,10 @@ public final class DataReplacement {
                 failure[0] = e;
                 newKeyspace.deleteAll();
                 data.recovery().reloader().restoreDeletedData();
-                data.observers().reportDataReplaced();
+                observers.reportDataReplaced();
                 return;
             }
-            begun[0] = swapData(replacementOfLibraries);
+            begun[0] = swapData(newKeyspace, resetJournal, replacementOfLibraries);
         });
         finishRewriteOrRelease(begun[0]);
         if (failure[0] != null) {
@@ -83,20 +138,20 @@ public final class DataReplacement {
     }
 
     /// Waits until no snapshot is in progress, and keeps others from beginning.
-    private boolean acquireSnapshotPermit(BooleanSupplier isCancelled) throws InterruptedException {
-        data.rewriter().cancel();
-        while (!data.snapshots().tryAcquirePermit(PERMIT_WAIT_MS)) {
+    private boolean acquireSnapshotPermit(long pollMs, BooleanSupplier isCancelled) throws InterruptedException {
+        rewriter.cancel();
+        while (!snapshots.tryAcquirePermit(pollMs)) {
             if (isCancelled.getAsBoolean()) {
                 return false;
             }
-            data.rewriter().cancel();
+            rewriter.cancel();
         }
         return true;
     }
 
-    private @Nullable Rewrite swapData(Runnable replacementOfLibraries) {
+    private @Nullable Rewrite swapData(Keyspace newKeyspace, Runnable resetJournal, Runnable replacementOfLibraries) {
         @Nullable Rewrite[] begun = {null};
-        data.snapshots().beginApplying();
+        snapshots.beginApplying();
         try {
             data.keyspace().replaceContentFrom(newKeyspace, () -> {
                 data.keyspace().countChange();
@@ -105,18 +160,18 @@ public final class DataReplacement {
                 data.recovery().missingWrites().clear();
                 begun[0] = beginRewrite();
             });
-            data.observers().reportDataReplaced();
+            observers.reportDataReplaced();
         } finally {
-            data.snapshots().endApplying();
+            snapshots.endApplying();
         }
         return begun[0];
     }
 
     private void finishRewriteOrRelease(@Nullable Rewrite rewrite) {
         if (rewrite == null) {
-            data.snapshots().releasePermit();
+            snapshots.releasePermit();
         } else {
-            data.rewriter().completeAfterReplacement(rewrite);
+            rewriter.completeAfterReplacement(rewrite);
         }
     }
 
@@ -131,6 +186,6 @@ public final class DataReplacement {
     private @Nullable Rewrite beginRewrite() {
         data.journal().activate();
         var writer = data.recovery().appendOnlyFile().writer();
-        return writer == null ? null : data.rewriter().beginAtReplacement(writer);
+        return writer == null ? null : rewriter.beginAtReplacement(writer);
     }
 }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.persistence.ReceivedCommands;
 import io.redpoll.node.replay.Applier;
+import io.redpoll.node.replay.Appliers;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.store.Keyspace;
 import io.redpoll.node.store.ReplicaFullException;
@@ -18,6 +19,7 @@ import org.jspecify.annotations.Nullable;
 /// Used by the replica's thread. If the master fails before the end, everything stays as it was.
 public final class FullSync implements FeedReceiver.Resynchronization {
     private final LocalData data;
+    private final DataReplacement replacement;
     private final BooleanSupplier isCancelled;
     private final long startPosition;
     private final EpochTable history;
@@ -37,8 +39,10 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// @param buffer an empty buffer for the received parts
     /// @param memoryBytes how much memory the new data needs
     /// @param isCancelled checked while [#replaceData()] waits for other snapshots
-    public FullSync(
+    FullSync(
             LocalData data,
+            Appliers appliers,
+            DataReplacement replacement,
             long startPosition,
             EpochTable history,
             ReassemblyBuffer buffer,
@@ -49,6 +53,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
             throw new ReplicaFullException();
         }
         this.data = data;
+        this.replacement = replacement;
         this.isCancelled = isCancelled;
         this.startPosition = startPosition;
         this.history = history;
@@ -59,7 +64,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
                 : data.recovery().newReceivedCommands();
         this.newKeyspace = data.recovery().newKeyspace();
         newKeyspace.loadLimit().beginReplication();
-        this.applier = data.newApplier(newKeyspace);
+        this.applier = appliers.forJournal(newKeyspace);
     }
 
     /// Applies the complete commands, and keeps an incomplete one at the end.
@@ -88,13 +93,14 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// Replaces the old data by the new. The old append-only file stays until the new one is complete.
     @Override
     public boolean replaceData() throws IOException, InterruptedException {
-        var replacement =
-                new DataReplacement(data, newKeyspace, () -> data.journal().resetTo(startPosition, history));
+        Runnable resetJournal = () -> data.journal().resetTo(startPosition, history);
         if (spillFile == null) {
             closeApplier();
-            return replacement.run(applier.libraries(), isCancelled);
+            return replacement.run(newKeyspace, resetJournal, applier.libraries(), isCancelled);
         }
         return replacement.runAfterDeletion(
+                newKeyspace,
+                resetJournal,
                 () -> {
                     spillFile.applyTo(applier);
                     closeApplier();

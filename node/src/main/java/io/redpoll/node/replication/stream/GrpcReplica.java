@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.netty.channel.SingleThreadEventLoop;
 import io.redpoll.node.bus.Outbox;
+import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.shard.Feed;
 import io.redpoll.node.shard.ReplicaProgress;
 import io.redpoll.node.shard.ReplicationChain;
@@ -33,6 +34,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private static final int PUBLICATIONS_PER_TURN_MAX = 64;
 
     private final LocalData data;
+    private final SnapshotStarter snapshots;
     private final ConnectedReplicas replicas;
     private final Hello hello;
     private final String host;
@@ -69,6 +71,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     /// @param upstream the source of this node's journal; null while it is a replica that has lost its master
     public GrpcReplica(
             LocalData data,
+            SnapshotStarter snapshots,
             ConnectedReplicas replicas,
             Feed.Term term,
             Hello hello,
@@ -77,6 +80,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
             SingleThreadEventLoop loop,
             Supplier<@Nullable ReplicationChain> upstream) {
         this.data = data;
+        this.snapshots = snapshots;
         this.replicas = replicas;
         this.hello = hello;
         this.host = host;
@@ -209,7 +213,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         try {
             loop.execute(this::wakePeriodically);
             if (!tryPartialSync()) {
-                new SnapshotSender(data, feed, this, timeoutNs).run(() -> {
+                new SnapshotSender(data, snapshots, feed, this, timeoutNs).run(() -> {
                     replicas.countFullSync();
                     stage = Stage.SEND_BULK;
                 });

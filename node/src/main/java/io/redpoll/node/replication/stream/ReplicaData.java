@@ -3,7 +3,9 @@ package io.redpoll.node.replication.stream;
 import io.redpoll.node.cluster.ServingState;
 import io.redpoll.node.journal.EpochTable;
 import io.redpoll.node.journal.Frame;
+import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.replay.Applier;
+import io.redpoll.node.replay.Appliers;
 import io.redpoll.node.shard.FeedReceiver;
 import io.redpoll.node.shard.Master;
 import io.redpoll.node.store.LoadLimit;
@@ -18,9 +20,11 @@ import org.jspecify.annotations.Nullable;
 /// Changes this node's data as a [FeedReceiver] decides. Used by the event loop of one [GrpcLink].
 public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private static final long DISK_CONGESTION_POLL_NS = 1_000_000;
-    private static final long PERMIT_WAIT_MS = 200;
 
     private final LocalData data;
+    private final Appliers appliers;
+    private final SnapshotStarter snapshots;
+    private final DataReplacement replacement;
     private final DataLossPolicy dataLossPolicy;
     private final Consumer<Publication> onPublished;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
@@ -35,12 +39,21 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private volatile boolean isCancelled;
 
     /// @param onPublished receives the messages that are published on the master
-    public ReplicaData(LocalData data, DataLossPolicy dataLossPolicy, Consumer<Publication> onPublished) {
+    ReplicaData(
+            LocalData data,
+            Appliers appliers,
+            SnapshotStarter snapshots,
+            DataReplacement replacement,
+            RecordCheck recordCheck,
+            DataLossPolicy dataLossPolicy,
+            Consumer<Publication> onPublished) {
         this.data = data;
+        this.appliers = appliers;
+        this.snapshots = snapshots;
+        this.replacement = replacement;
         this.dataLossPolicy = dataLossPolicy;
         this.onPublished = onPublished;
-        this.recordCheck =
-                new RecordCheck(data.commands().get(), data.keyspace().databaseCount());
+        this.recordCheck = recordCheck;
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
     }
 
@@ -76,21 +89,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public boolean rollBackTo(long position) throws IOException, InterruptedException {
-        data.rewriter().cancel();
-        while (!data.snapshots().tryAcquirePermit(PERMIT_WAIT_MS)) {
-            if (isCancelled) {
-                return false;
-            }
-            data.rewriter().cancel();
-        }
-        data.snapshots().beginApplying();
-        try {
-            return data.recovery().reloader().rollBackTo(position);
-        } finally {
-            data.observers().reportDataReplaced();
-            data.snapshots().endApplying();
-            data.snapshots().releasePermit();
-        }
+        return replacement.rollBackTo(position, () -> isCancelled);
     }
 
     @Override
@@ -100,8 +99,8 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public FullSync beginFullSync(Welcome welcome, EpochTable history) throws IOException {
-        return new FullSync(
-                data, welcome.getStartOffset(), history, buffer, welcome.getMemoryBytes(), () -> isCancelled);
+        return replacement.beginFullSync(
+                welcome.getStartOffset(), history, buffer, welcome.getMemoryBytes(), () -> isCancelled);
     }
 
     @Override
@@ -123,7 +122,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     /// if the heap was short: the commands that have not run may be too large for the next start.
     private void applyAndAppend(long offset) {
         var limit = data.keyspace().loadLimit();
-        data.snapshots().beginApplying();
+        snapshots.beginApplying();
         limit.beginReplication();
         boolean mayKeep = MemoryCeiling.LIMIT_BYTES == 0;
         try {
@@ -136,7 +135,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                     data.journal().appendFrames(offset, buffer.address(), buffer.size());
                 }
             } finally {
-                data.snapshots().endApplying();
+                snapshots.endApplying();
             }
         }
         buffer.clear();
@@ -160,7 +159,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private void applyFrames(long address, int length) {
         try {
             if (applier == null) {
-                applier = data.newApplier(data.keyspace());
+                applier = appliers.forJournal(data.keyspace());
                 applier.deferInvalidations();
             }
             for (long frame = address; frame < address + length; frame += Frame.size(frame)) {

@@ -1,6 +1,7 @@
 package io.redpoll.node.replication.stream;
 
 import io.redpoll.node.persistence.RespSnapshotEncoder;
+import io.redpoll.node.persistence.SnapshotStarter;
 import io.redpoll.node.shard.Feed;
 import io.redpoll.node.store.Snapshot;
 import java.io.UncheckedIOException;
@@ -12,7 +13,7 @@ import java.util.logging.Logger;
 /// snapshot before a slow replica takes them, the feed ends.
 ///
 /// @param timeoutNs how long a replica may not read; no other snapshot can begin meanwhile
-record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeoutNs) {
+record SnapshotSender(LocalData data, SnapshotStarter snapshots, Feed feed, GrpcReplica replica, long timeoutNs) {
     private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
     private static final int BATCH_BYTES = 256 << 10;
     private static final long PERMIT_WAIT_MS = 100;
@@ -22,7 +23,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
     ///
     /// @param onBegin run when no other snapshot is in the way
     void run(Runnable onBegin) throws InterruptedException {
-        while (!data.snapshots().tryAcquirePermit(PERMIT_WAIT_MS)) {
+        while (!snapshots.tryAcquirePermit(PERMIT_WAIT_MS)) {
             if (feed.hasEnded()) {
                 return;
             }
@@ -36,13 +37,13 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
         } catch (UncheckedIOException e) {
             feed.disconnect("the master has no room for the snapshot");
         } finally {
-            data.snapshots().releasePermit();
+            snapshots.releasePermit();
         }
     }
 
     private void takeAndSendSnapshot(RespSnapshotEncoder encoder) {
         long beganNs = data.monotonicClock().nowNs();
-        var snapshot = data.snapshots().begin(encoder, () -> {
+        var snapshot = snapshots.begin(encoder, () -> {
             feed.markSnapshotPosition();
             encoder.writeLibraries(data.recovery().libraries().texts());
         });
@@ -93,8 +94,7 @@ record SnapshotSender(LocalData data, Feed feed, GrpcReplica replica, long timeo
                 feed.disconnect("the snapshot was cancelled");
             } else if (replica.isReady()) {
                 return true;
-            } else if (replica.eventLoopStallNs() > CHECK_INTERVAL_NS
-                    && data.snapshots().hasWaiters()) {
+            } else if (replica.eventLoopStallNs() > CHECK_INTERVAL_NS && snapshots.hasWaiters()) {
                 // The command that blocks the event loop may be the one that waits for this snapshot to end.
                 feed.disconnect("a command needs a snapshot of its own");
             } else if (data.monotonicClock().nowNs() - beganNs > timeoutNs) {
