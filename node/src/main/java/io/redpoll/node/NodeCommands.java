@@ -126,12 +126,10 @@ final class NodeCommands {
     }
 
     private static CommandTable tableWithRenames(List<Family> families, Config config) throws IOException {
-        var table = CommandTable.of(families.toArray(Family[]::new));
         try {
-            table.rename(RenamedCommands.of(config).newNames());
+            return CommandTable.of(families, RenamedCommands.of(config).newNames());
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
-        return table;
     }
 }

@@ -7,6 +7,7 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /// All commands of a process, by name and by number. Immutable; shared by all threads.
@@ -14,30 +15,38 @@ public final class CommandTable {
     private final List<Command> allCommands;
     private final NameTable<Command> byOriginalName;
     private final Map<String, Command> byNewName = new HashMap<>();
-    private List<Command> topLevelCommands;
-    private NameTable<Command> byUnchangedName;
+    private final List<Command> topLevelCommands;
+    private final NameTable<Command> byUnchangedName;
     private final Map<String, Command> byFullName = new HashMap<>();
 
-    private CommandTable(List<Command> allCommands) {
+    private CommandTable(List<Command> allCommands, Map<String, String> newNames) {
         this.allCommands = List.copyOf(allCommands);
-        this.topLevelCommands = allCommands.stream()
+        allCommands.forEach(command -> byFullName.put(command.name, command));
+        attachSubcommands();
+        var declared = allCommands.stream()
                 .filter(command -> command.name.indexOf('|') < 0)
                 .toList();
-        this.byOriginalName = new NameTable<>(topLevelCommands, Command::simpleName);
-        this.byUnchangedName = byOriginalName;
-        allCommands.forEach(command -> byFullName.put(command.name, command));
+        var known = indexByClientName(declared, newNames);
+        var unchanged = declared.stream()
+                .filter(command -> known.get(command.name) == command)
+                .toList();
+        var offered = Set.copyOf(known.values());
+        byOriginalName = new NameTable<>(declared, Command::simpleName);
+        byUnchangedName = newNames.isEmpty() ? byOriginalName : new NameTable<>(unchanged, Command::simpleName);
+        topLevelCommands = declared.stream().filter(offered::contains).toList();
+        declared.stream().filter(command -> !offered.contains(command)).forEach(this::removeFromIndex);
+        known.forEach((name, command) -> {
+            if (!name.equals(command.name)) {
+                byNewName.put(name, command);
+                command.markRenamed();
+            }
+        });
     }
 
-    /// Renames commands for clients (`rename-command`). The journal keeps the declared names.
-    ///
-    /// @param newNames the new name for each declared name; an empty new name disables the command
-    /// @throws IllegalArgumentException if there is no such command, or another command already has the new name
-    public void rename(Map<String, String> newNames) {
-        if (newNames.isEmpty()) {
-            return;
-        }
+    /// The commands by the names that clients use; without those that are disabled.
+    private static Map<String, Command> indexByClientName(List<Command> declared, Map<String, String> newNames) {
         var known = new HashMap<String, Command>();
-        topLevelCommands.forEach(command -> known.put(command.name, command));
+        declared.forEach(command -> known.put(command.name, command));
         newNames.forEach((oldName, newName) -> {
             var command = known.remove(Ascii.toLowerCase(oldName));
             if (command == null) {
@@ -47,26 +56,22 @@ public final class CommandTable {
                 throw new IllegalArgumentException("Target command name already exists: " + newName);
             }
         });
-        byUnchangedName = new NameTable<>(
-                topLevelCommands.stream()
-                        .filter(command -> known.get(command.name) == command)
-                        .toList(),
-                Command::simpleName);
-        var offered = topLevelCommands.stream().filter(known::containsValue).toList();
-        topLevelCommands.stream().filter(command -> !offered.contains(command)).forEach(this::removeFromIndex);
-        topLevelCommands = offered;
-        known.forEach((name, command) -> {
-            if (!name.equals(command.name)) {
-                byNewName.put(name, command);
-                command.markRenamed();
-            }
-        });
+        return known;
     }
 
     /// Collects the [Command] fields of the families.
     ///
     /// @throws IllegalArgumentException if a name is declared twice or a subcommand has no container
     public static CommandTable of(Family... families) {
+        return of(List.of(families), Map.of());
+    }
+
+    /// Collects the [Command] fields of the families, and renames commands for clients (`rename-command`). The journal
+    /// keeps the declared names.
+    ///
+    /// @param newNames the new name for each declared name; an empty new name disables the command
+    /// @throws IllegalArgumentException if a declaration is invalid, an old name is unknown, or a new name is taken
+    public static CommandTable of(List<Family> families, Map<String, String> newNames) {
         var found = new ArrayList<Command>();
         for (var family : families) {
             for (var command : declaredBy(family)) {
@@ -78,9 +83,7 @@ public final class CommandTable {
         for (int id = 0; id < found.size(); id++) {
             found.get(id).register(id, found.get(id).group());
         }
-        var table = new CommandTable(found);
-        table.attachSubcommands();
-        return table;
+        return new CommandTable(found, newNames);
     }
 
     private static List<Command> declaredBy(Family family) {

@@ -160,7 +160,7 @@ public final class SentinelRespServer implements AutoCloseable {
 
     /// Creates the table of all commands, and loads the users, whose rules refer to it.
     private CommandTable createTable(Family sentinelCommands, Supplier<List<String>> masters) throws IOException {
-        var commands = CommandTable.of(
+        List<Family> families = List.of(
                 new ConnectionCommands(users, pubSubChannels::unsubscribeAll, HELLO_INFO),
                 new UpgradeCommands(
                         peerServer, new PeerRights(PeerRights.ServerKind.SENTINEL, users, this::commandTable)),
@@ -172,8 +172,9 @@ public final class SentinelRespServer implements AutoCloseable {
                 new LocalCommands(config, scripts, hosts, events),
                 sentinelCommands);
         var directives = config.directives().config();
+        CommandTable commands;
         try {
-            commands.rename(RenamedCommands.of(directives).newNames());
+            commands = CommandTable.of(families, RenamedCommands.of(directives).newNames());
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
