@@ -66,11 +66,11 @@ public final class CommandTable {
         return of(List.of(families), Map.of());
     }
 
-    /// Collects the [Command] fields of the families, and renames commands for clients (`rename-command`). The journal
-    /// keeps the declared names.
+    /// Collects the [Command] fields of the families, and renames commands for clients (`rename-command`). The
+    /// journal keeps the declared names.
     ///
     /// @param newNames the new name for each declared name; an empty new name disables the command
-    /// @throws IllegalArgumentException if a declaration is invalid, an old name is unknown, or a new name is taken
+    /// @throws IllegalArgumentException if a declaration is invalid, an old name unknown, or a new name taken
     public static CommandTable of(List<Family> families, Map<String, String> newNames) {
         var found = new ArrayList<Command>();
         for (var family : families) {

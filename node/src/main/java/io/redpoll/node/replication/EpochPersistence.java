@@ -30,7 +30,7 @@ public final class EpochPersistence {
         snapshots.runExclusively(change::run);
     }
 
-    /// Accepts the loss of missing writes, and requests a rewrite if the present file does not match the new epoch.
+    /// Accepts the loss of missing writes, and requests a rewrite if the file does not match the new epoch.
     void onEpochBegun() {
         boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
         if (wasAofEdited && isFirstEpoch && data.recovery().appendOnlyFile().isAppendOnly()) {
