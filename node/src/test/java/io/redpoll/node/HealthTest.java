@@ -198,7 +198,7 @@ class HealthTest {
         var nowNs = new AtomicLong();
         var tasks = new ConcurrentLinkedQueue<Runnable>();
         var loops = new LoopWatch(nowNs::get);
-        loops.add(List.<Executor>of(tasks::add));
+        loops.addLoops(List.<Executor>of(tasks::add));
         try (var _ = TestServers.start(loops, "--metrics-port", "" + port)) {
             assertEquals("200 alive", health("live"));
             nowNs.addAndGet(TimeUnit.SECONDS.toNanos(31));

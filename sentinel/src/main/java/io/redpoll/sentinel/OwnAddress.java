@@ -61,7 +61,7 @@ final class OwnAddress {
     /// @param currentAddress stays if it leads to any member. Otherwise members could swap networks for ever
     static Optional<HostAndPort> findByRoutes(
             SentinelConfig config, HostAndPort currentAddress, List<String> memberHosts, List<String> nodeHosts) {
-        long deadlineNs = System.nanoTime() + HostLookups.SEARCH_NS_MAX;
+        long deadlineNs = System.nanoTime() + HostLookups.STARTUP_LOOKUPS_NS_MAX;
         int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         return Optional.ofNullable(config.announceHost())
                 .or(() -> chooseSourceHost(
@@ -94,7 +94,7 @@ final class OwnAddress {
     private static Optional<Route> probeRoute(SentinelConfig config, String host, long deadlineNs) {
         int timeoutMs = (int) TimeUnit.NANOSECONDS.toMillis(deadlineNs - System.nanoTime());
         try (var socket = new DatagramSocket()) {
-            var destination = HostLookups.KNOWN_HOSTS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
+            var destination = HostLookups.FOR_KNOWN_HOSTS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
             socket.connect(destination);
             var source = socket.getLocalAddress();
             if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScope(source)) {
@@ -135,7 +135,7 @@ final class OwnAddress {
 
     private static List<InetAddress> addressesOf(String host) {
         try {
-            return HostLookups.KNOWN_HOSTS.resolve(host);
+            return HostLookups.FOR_KNOWN_HOSTS.resolve(host);
         } catch (IOException notStartedYet) {
             return List.of();
         }

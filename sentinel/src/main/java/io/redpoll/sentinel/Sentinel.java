@@ -148,7 +148,7 @@ public final class Sentinel implements AutoCloseable {
             throw failed;
         }
         controlPlane.start();
-        loopWatch.add(List.of(controlPlane.channels().loop()));
+        loopWatch.addLoops(List.of(controlPlane.channels().loop()));
         if (monitoringPort != null) {
             monitoringPort.monitorStartedSentinel(controlPlane, respServer);
         }

@@ -71,7 +71,7 @@ class SentinelHealthTest {
         var nowNs = new AtomicLong();
         var tasks = new ArrayDeque<Runnable>();
         var loops = new LoopWatch(nowNs::get);
-        loops.add(List.<Executor>of(tasks::add));
+        loops.addLoops(List.<Executor>of(tasks::add));
         try (var _ = new MonitoringPort(config(0).metrics(), loops)) {
             assertEquals("200 alive", health(0, "live"));
             nowNs.addAndGet(TimeUnit.SECONDS.toNanos(31));

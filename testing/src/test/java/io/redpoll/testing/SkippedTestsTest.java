@@ -23,7 +23,7 @@ class SkippedTestsTest {
     }
 
     @Test
-    void onlyTheDefaultTierMaySkip() {
+    void onlyTheDefaultTierMaySkipTests() {
         assertDoesNotThrow(() -> SkippedTests.requireSkipsAllowed(Tier.DEFAULT));
         assertThrows(IllegalStateException.class, () -> SkippedTests.requireSkipsAllowed(Tier.CI));
         assertThrows(IllegalStateException.class, () -> SkippedTests.requireSkipsAllowed(Tier.FULL));

@@ -158,7 +158,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     private static String text(Slice slice) {
-        return slice.begin(Integer.MAX_VALUE);
+        return slice.prefixAsText(Integer.MAX_VALUE);
     }
 
     private AofWriter newWriter(AofLoadResult from) throws IOException {

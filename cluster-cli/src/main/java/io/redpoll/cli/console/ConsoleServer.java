@@ -111,7 +111,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         exchange.setHeader("Content-Type", type);
         exchange.setHeader("Content-Encoding", "gzip");
         exchange.setHeader("Cache-Control", "no-cache");
-        exchange.send(200, content);
+        exchange.sendResponse(200, content);
     }
 
     private void serveApi(HttpExchange exchange, String name) throws IOException {
@@ -202,7 +202,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     }
 
     private static JsonNode parseBody(HttpExchange exchange, int bytesMax) throws IOException {
-        var bytes = exchange.body();
+        var bytes = exchange.requestBody();
         if (bytes == null || bytes.length > bytesMax) {
             throw new OperatorException("the request is larger than " + bytesMax / 1024 + " KiB");
         }
@@ -228,7 +228,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     private void serveEventStream(HttpExchange exchange, Session session, String name) throws IOException {
         exchange.setHeader("Content-Type", "text/event-stream; charset=utf-8");
         exchange.setHeader("X-Accel-Buffering", "no"); // nginx would collect events
-        exchange.beginStream();
+        exchange.beginStreamedResponse();
         try {
             consoleApi.handleStream(
                     session, name, parseQuery(exchange), event -> sendEvent(exchange, "message", event));
@@ -245,7 +245,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
 
     private static void sendJson(HttpExchange exchange, int code, JsonNode json) {
         exchange.setHeader("Content-Type", "application/json; charset=utf-8");
-        exchange.send(code, json.toString().getBytes(StandardCharsets.UTF_8));
+        exchange.sendResponse(code, json.toString().getBytes(StandardCharsets.UTF_8));
     }
 
     private static ObjectNode error(@Nullable String text) {

@@ -109,7 +109,7 @@ final class CommandSender {
     void send(Requests requests, int request) {
         command.requests = requests;
         command.requestIndex = request;
-        var name = command.at(0).begin(NAME_LENGTH_MAX).toLowerCase(Locale.ROOT);
+        var name = command.at(0).prefixAsText(NAME_LENGTH_MAX).toLowerCase(Locale.ROOT);
         if (name.equals("restore-asking") && sourceSlots.cardinality() < HashSlot.COUNT) {
             // The deletion at the key's old master comes in another stream, and could be applied later.
             throw new OperatorException("keys moved between the masters of the source during the import");

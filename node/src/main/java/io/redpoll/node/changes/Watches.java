@@ -150,12 +150,12 @@ public final class Watches implements KeyspaceObserver {
     /// Whether a transaction watches a key for which the condition is true.
     public synchronized boolean anyWatchedKeyMatches(Transaction transaction, BiPredicate<Integer, Slice> condition) {
         return keysOfTransaction.getOrDefault(transaction, List.of()).stream()
-                .anyMatch(watched -> condition.test(watched.db, nameBytes.of(watched.name)));
+                .anyMatch(watched -> condition.test(watched.db, nameBytes.copyOf(watched.name)));
     }
 
     public synchronized void forEachWatchedSlot(Transaction transaction, IntConsumer action) {
         for (var watched : keysOfTransaction.getOrDefault(transaction, List.of())) {
-            action.accept(nameBytes.of(watched.name).slot());
+            action.accept(nameBytes.copyOf(watched.name).slot());
         }
     }
 
@@ -189,7 +189,7 @@ public final class Watches implements KeyspaceObserver {
     private synchronized void touchWatchersIf(BiPredicate<Integer, Slice> isChanged) {
         transactionsOfKey.entrySet().removeIf(entry -> {
             var watched = entry.getKey();
-            boolean isTouched = isChanged.test(watched.db, nameBytes.of(watched.name));
+            boolean isTouched = isChanged.test(watched.db, nameBytes.copyOf(watched.name));
             if (isTouched) {
                 entry.getValue().forEach(Transaction::markWatchedKeyTouched);
             }

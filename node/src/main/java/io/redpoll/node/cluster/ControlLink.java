@@ -150,7 +150,7 @@ public final class ControlLink implements AutoCloseable {
     private void discoverOwnHost(ClusterMap savedMap) {
         long beganNs = System.nanoTime();
         for (var node : savedMap.getNodesList()) {
-            boolean isInTime = System.nanoTime() - beganNs < HostLookups.SEARCH_NS_MAX;
+            boolean isInTime = System.nanoTime() - beganNs < HostLookups.STARTUP_LOOKUPS_NS_MAX;
             if (isInTime && !node.getId().equals(self.getId()) && HostAndPort.isValid(node.getHost(), node.getPort())) {
                 try {
                     setOwnHostIfUnknown(

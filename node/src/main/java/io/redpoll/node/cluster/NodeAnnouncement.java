@@ -101,7 +101,7 @@ public final class NodeAnnouncement {
     /// connecting a datagram socket sends nothing.
     public static String localAddressTowards(HostAndPort other) throws IOException {
         try (var socket = new DatagramSocket()) {
-            var address = HostLookups.KNOWN_HOSTS.resolve(other.host()).getFirst();
+            var address = HostLookups.FOR_KNOWN_HOSTS.resolve(other.host()).getFirst();
             socket.connect(new InetSocketAddress(address, other.port()));
             return socket.getLocalAddress().getHostAddress();
         }

@@ -134,7 +134,7 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if it has none
     public void requireRoom(long bytes) {
-        if (bytes > MemoryCeiling.PROCESS.unreservedBytes() + reservedBytes && !call.cannotBeRefused()) {
+        if (bytes > MemoryCeiling.PROCESS.unreservedRoomBytes() + reservedBytes && !call.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }

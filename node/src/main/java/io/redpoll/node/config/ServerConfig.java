@@ -58,7 +58,8 @@ public record ServerConfig(
     static final Setting<Integer> PORT = ALL.number("port", 6379, 0, PORT_MAX);
     static final Setting<List<String>> BIND = ALL.words("bind", ALL_ADDRESSES.toArray(new String[0]));
     static final Setting<Boolean> PROTECTED_MODE = ALL.yesNo("protected-mode", true);
-    static final Setting<Integer> IO_THREADS = ALL.number("io-threads", Math.clamp(Cores.USABLE - 1, 1, 128), 1, 128)
+    static final Setting<Integer> IO_THREADS = ALL.number(
+                    "io-threads", Math.clamp(Cores.USABLE_COUNT - 1, 1, 128), 1, 128)
             .immutable();
     static final Setting<Integer> BUSY_POLL = ALL.number("busy-poll-microseconds", 20, 0, 1000);
     static final Setting<Integer> TCP_BACKLOG =

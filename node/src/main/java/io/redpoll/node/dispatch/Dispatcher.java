@@ -663,7 +663,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Holds a write back while running commands have reserved the memory. Even a deletion needs some for the journal.
     void awaitReservations(Session session) {
-        if (isMemoryShort(session) && MemoryCeiling.PROCESS.isOverbooked()) {
+        if (isMemoryShort(session) && MemoryCeiling.PROCESS.isOvercommitted()) {
             throw Route.MEMORY_IS_SHORT;
         }
     }

@@ -31,7 +31,7 @@ final class MemoryBackPressure {
         } else {
             evictionLimit.adaptToMemoryCeiling(nowMs);
             isMemoryShort = MemoryCeiling.PROCESS.isNearCeiling()
-                    || MemoryCeiling.PROCESS.unreservedBytes() < 0
+                    || MemoryCeiling.PROCESS.unreservedRoomBytes() < 0
                     || evictionLimit.isFarExceeded();
         }
         shortageDurationMs = SHORTAGE_TIMER.update(isMemoryShort, nowMs);

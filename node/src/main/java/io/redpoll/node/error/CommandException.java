@@ -447,11 +447,11 @@ public final class CommandException extends RuntimeException {
         var begin = new StringBuilder();
         for (int i = 1; i < call.count() && begin.length() < 128; i++) {
             begin.append('\'')
-                    .append(truncate(call.at(i).begin(4 * 128), 128 - begin.length()))
+                    .append(truncate(call.at(i).prefixAsText(4 * 128), 128 - begin.length()))
                     .append("' ");
         }
-        return error("unknown command '" + truncate(call.at(0).begin(4 * 128), 128) + "', with args beginning with: "
-                + begin);
+        return error("unknown command '" + truncate(call.at(0).prefixAsText(4 * 128), 128)
+                + "', with args beginning with: " + begin);
     }
 
     /// The container has no subcommand of that name.

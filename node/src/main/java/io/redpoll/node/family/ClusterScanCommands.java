@@ -123,7 +123,7 @@ public final class ClusterScanCommands implements Family {
 
     /// The number at the end of a cursor.
     private static long parseCursorPosition(Slice cursor) {
-        var text = cursor.begin(CURSOR_BYTES_MAX);
+        var text = cursor.prefixAsText(CURSOR_BYTES_MAX);
         int tagEnd = text.indexOf("}-");
         if (tagEnd < 0 || !text.contains("-{")) {
             throw invalidCursor();

@@ -31,7 +31,7 @@ final class SlotTags {
         var digits = new NativeBytes();
         int missing = HashSlot.COUNT;
         for (int number = 1; missing > 0; number++) {
-            var text = digits.of(Integer.toString(number).getBytes(StandardCharsets.US_ASCII));
+            var text = digits.copyOf(Integer.toString(number).getBytes(StandardCharsets.US_ASCII));
             int slot = HashSlot.of(text.address(), text.length());
             if (found[slot] == 0) {
                 found[slot] = number;

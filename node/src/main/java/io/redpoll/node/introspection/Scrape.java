@@ -51,7 +51,7 @@ public final class Scrape {
 
     /// Clients control the number of values, and nobody is charged for a scrape.
     static void requireHeap(long bytes) {
-        if (!MeasuredHeap.hasRoomForTemporary(bytes)) {
+        if (!MeasuredHeap.hasRoomForTemporaryBytes(bytes)) {
             throw new UncheckedIOException(new IOException("the heap is too full: raise the memory limit or -Xmx"));
         }
     }

@@ -26,7 +26,7 @@ final class ChunkMemory {
     /// Allocates zeroed memory. Ends the process if that fails, because other threads are waiting for the new chunk.
     long allocate(long bytes) {
         try {
-            long address = ResidentPages.needsCheck(bytes)
+            long address = ResidentPages.needsLimitCheck(bytes)
                     ? SwappablePages.map(bytes)
                     : ((MemorySegment) CALLOC.invokeExact(1L, bytes)).address();
             if (address == 0) {
@@ -43,14 +43,14 @@ final class ChunkMemory {
 
     /// Called before the record that fills a whole chunk is written. Slow, so the caller holds no lock.
     static void prefaultPages(long address, long bytes) {
-        if (ResidentPages.needsCheck(bytes)) {
+        if (ResidentPages.needsLimitCheck(bytes)) {
             SwappablePages.populate(address, bytes);
         }
     }
 
     void free(long address, long bytes) {
         try {
-            if (ResidentPages.needsCheck(bytes)) {
+            if (ResidentPages.needsLimitCheck(bytes)) {
                 SwappablePages.unmap(address, bytes);
             } else {
                 FREE.invokeExact(MemorySegment.ofAddress(address));

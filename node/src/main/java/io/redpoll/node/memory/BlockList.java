@@ -82,7 +82,7 @@ final class BlockList {
     /// touched. That is so for free spans, and for the blocks of large spans.
     private long findSpanWithFreeBlock() {
         if ((firstSpanTrailer == 0 || spanBytes == Spans.LARGE_SPAN_BYTES)
-                && MemoryCeiling.isAtLimitWith(0)
+                && MemoryCeiling.isNearLimitWith(0)
                 && tryFindSwappedSpan()) {
             return swappedSpanTrailer;
         }

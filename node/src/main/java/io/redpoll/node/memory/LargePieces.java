@@ -40,7 +40,7 @@ final class LargePieces {
         long bytes = pieceBytes(sizeClass);
         boolean needsSwap = Swap.PROCESS.isNeededFor(bytes);
         long address = allocateRange(sizeClass);
-        if (needsSwap || (ResidentPages.needsCheck(bytes) && !ResidentPages.tryPopulate(address, bytes))) {
+        if (needsSwap || (ResidentPages.needsLimitCheck(bytes) && !ResidentPages.tryPopulate(address, bytes))) {
             Swap.PROCESS.tryBackWithFile(address, bytes);
         }
         return address;

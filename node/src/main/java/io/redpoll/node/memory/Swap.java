@@ -132,7 +132,7 @@ public final class Swap {
         if (currentSettings == null) {
             return false;
         }
-        if (MemoryCeiling.isAtLimitWith(bytes)) {
+        if (MemoryCeiling.isNearLimitWith(bytes)) {
             return true;
         }
         long unswappedBytes = unswappedBytes(currentSettings) + bytes;
@@ -149,7 +149,7 @@ public final class Swap {
     boolean needsSwapOut(long bytes) {
         var currentSettings = settings;
         return currentSettings != null
-                && MemoryCeiling.isAtLimitWith(0)
+                && MemoryCeiling.isNearLimitWith(0)
                 && hasRoom(currentSettings.directory().get(), bytes);
     }
 

@@ -11,7 +11,7 @@ public final class SwappablePages {
 
     /// Returns the address of memory that is aligned to 8 bytes, and is freed when the arena is closed.
     public static long allocate(long bytes, Arena arena) {
-        if (!ResidentPages.needsCheck(bytes)) {
+        if (!ResidentPages.needsLimitCheck(bytes)) {
             return arena.allocate(bytes, Long.BYTES).address();
         }
         long address = map(bytes);

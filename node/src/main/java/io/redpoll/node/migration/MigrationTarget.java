@@ -62,7 +62,12 @@ final class MigrationTarget implements AutoCloseable {
             socket.setOption(ExtendedSocketOptions.TCP_KEEPINTERVAL, KEEP_ALIVE_SECONDS);
             socket.setOption(ExtendedSocketOptions.TCP_KEEPCOUNT, KEEP_ALIVE_PROBES);
             var client = RespClient.connect(
-                    socket, HostLookups.UNTRUSTED_HOSTS, address, (int) timeoutMs, tls::encryptIfConfigured, BUFFERS);
+                    socket,
+                    HostLookups.FOR_UNTRUSTED_HOSTS,
+                    address,
+                    (int) timeoutMs,
+                    tls::encryptIfConfigured,
+                    BUFFERS);
             return new MigrationTarget(socket, client, timeoutMs, timer);
         } catch (IOException e) {
             socket.close();

@@ -162,7 +162,7 @@ final class SlotSender implements AutoCloseable {
 
     private Queue<SizedKey> largestFirst(List<byte[]> names) {
         return names.stream()
-                .map(name -> new SizedKey(name, access.keys().memoryUsageBytes(keyBytes.of(name), SIZE_SAMPLES)))
+                .map(name -> new SizedKey(name, access.keys().memoryUsageBytes(keyBytes.copyOf(name), SIZE_SAMPLES)))
                 .sorted(Comparator.comparingLong(SizedKey::bytes).reversed())
                 .collect(Collectors.toCollection(ArrayDeque::new));
     }
@@ -175,7 +175,7 @@ final class SlotSender implements AutoCloseable {
         do {
             var key = keys.remove();
             migrationBuffer.addUnlink(key.name());
-            access.keys().exportKey(keyBytes.of(key.name()), migrationBuffer);
+            access.keys().exportKey(keyBytes.copyOf(key.name()), migrationBuffer);
             changes.onKeyCopied(key.name());
             bytesLeft -= key.bytes();
             next = keys.peek();
@@ -185,7 +185,7 @@ final class SlotSender implements AutoCloseable {
 
     /// Copies a large value, and unlocks its slot between the parts. If the copy breaks, the key stays stale.
     private void sendInParts(int slot, byte[] name) throws IOException, InterruptedException {
-        var copy = migrationBuffer.beginPartialCopy(keyBytes.of(name), access);
+        var copy = migrationBuffer.beginPartialCopy(keyBytes.copyOf(name), access);
         migrationBuffer.addUnlink(name);
         while (!copy.isCompleteOrBroken()) {
             sendJournalChanges();

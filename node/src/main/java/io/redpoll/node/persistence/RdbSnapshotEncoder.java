@@ -229,7 +229,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// The text in UTF-8; valid until the next call.
     private Slice utf8Slice(String text) {
-        return textBytes.of(text.getBytes(StandardCharsets.UTF_8));
+        return textBytes.copyOf(text.getBytes(StandardCharsets.UTF_8));
     }
 
     @Override

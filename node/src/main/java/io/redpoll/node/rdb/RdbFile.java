@@ -127,7 +127,7 @@ public final class RdbFile implements AutoCloseable {
             footer.putShort((short) version);
             long sum = Crc64.of(0, mappedFile.address() + typePosition, 1);
             sum = Crc64.of(sum, mappedFile.address() + valuePosition, end - valuePosition);
-            sum = Crc64.of(sum, footerBytes.of(footer.array()).address(), Short.BYTES);
+            sum = Crc64.of(sum, footerBytes.copyOf(footer.array()).address(), Short.BYTES);
             footer.putLong(sum);
             out.write(Memory.getByte(mappedFile.address() + typePosition));
             var part = new byte[(int) Math.min(COPY_BUFFER_BYTES, end - valuePosition)];

@@ -37,7 +37,7 @@ final class RdbLoaders implements AutoCloseable {
     /// @param address where the file's bytes are
     /// @param dropsExpired whether expired keys are left out
     RdbLoaders(long address, Keyspace keyspace, long nowMs, boolean dropsExpired) {
-        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_THREAD, 1, Cores.USABLE);
+        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_THREAD, 1, Cores.USABLE_COUNT);
         for (int i = 0; i < 2 * cores; i++) {
             allLoaders.add(new RdbPartLoader(address, keyspace, nowMs, dropsExpired));
         }

@@ -423,7 +423,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void runHeld(Command command, Handler handler) {
         access.begin(session.db(), Access.BEFORE_ANY_EXPIRY);
-        if (MemoryCeiling.PROCESS.isOverbooked()) {
+        if (MemoryCeiling.PROCESS.isOvercommitted()) {
             handOffLoop();
         }
         call.memory().awaitRoom(0);

@@ -134,7 +134,7 @@ public final class MasterStreamApplier implements AutoCloseable {
                 token.point(requests.address(i, 1), requests.length(i, 1));
                 if (!token.isLong() || token.toLong() < 0 || token.toLong() >= databaseCount) {
                     throw new IllegalStateException("it uses database %s, and there are %d here (databases)"
-                            .formatted(token.begin(20), databaseCount));
+                            .formatted(token.prefixAsText(20), databaseCount));
                 }
             }
         }
@@ -212,7 +212,7 @@ public final class MasterStreamApplier implements AutoCloseable {
                 byte type = replies.at(at);
                 at = end + 2;
                 if (type == '-') {
-                    reportError(request, token.begin(ERROR_BYTES_MAX));
+                    reportError(request, token.prefixAsText(ERROR_BYTES_MAX));
                 } else if (type == '*') {
                     values += Math.max(0, token.toLong());
                 } else if (type == '$' && token.toLong() >= 0) {
@@ -224,7 +224,7 @@ public final class MasterStreamApplier implements AutoCloseable {
 
     private void reportError(int request, String error) {
         if (!commandName(request).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
-            onCommandFailure.accept(commandName(request).begin(NAME_BYTES_MAX), error);
+            onCommandFailure.accept(commandName(request).prefixAsText(NAME_BYTES_MAX), error);
         }
     }
 

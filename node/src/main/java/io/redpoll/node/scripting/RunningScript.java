@@ -77,7 +77,7 @@ final class RunningScript {
 
     private static List<String> truncatedArguments(Call call) {
         return IntStream.range(0, Math.min(call.count(), ARGUMENTS_MAX))
-                .mapToObj(i -> call.at(i).begin(ARGUMENT_BYTES_MAX))
+                .mapToObj(i -> call.at(i).prefixAsText(ARGUMENT_BYTES_MAX))
                 .toList();
     }
 

@@ -220,6 +220,6 @@ public final class Scripts implements AutoCloseable {
 
     /// Whether scripts must make way, because no data is swapped out of the slots that they lock.
     private static boolean isAtMemoryLimit() {
-        return MemoryCeiling.isAtLimitWith(0) && !MemoryCeiling.PROCESS.hasRoom(0);
+        return MemoryCeiling.isNearLimitWith(0) && !MemoryCeiling.PROCESS.hasRoom(0);
     }
 }

@@ -16,7 +16,7 @@ final class ReadBufferRelease extends ChannelInboundHandlerAdapter {
         context.fireChannelRead(received);
         var encryption = context.pipeline().get(SslHandler.class);
         if (!context.channel().isOpen()) {
-            HandshakeLimit.dropEngine(context.channel());
+            HandshakeLimit.freeTlsEngine(context.channel());
         } else if (encryption != null && encryption.engine().isInboundDone()) {
             context.fireChannelRead(Unpooled.EMPTY_BUFFER); // the handler drops its unread bytes at the next read
         }

@@ -94,8 +94,8 @@ public final class RespServer implements AutoCloseable {
         this.externalTlsListeners =
                 new Listeners(acceptor, loops, sockets, "cluster-external-tls-port", withExternalMark(encrypted));
         new ClientLimitEnforcer(sessions, handshakes, acceptor).start();
-        loopWatch.add(loops);
-        loopWatch.add(acceptor);
+        loopWatch.addLoops(loops);
+        loopWatch.addLoops(acceptor);
     }
 
     private static Consumer<Channel> withExternalMark(Consumer<Channel> accept) {

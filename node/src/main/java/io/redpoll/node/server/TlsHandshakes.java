@@ -201,7 +201,8 @@ final class TlsHandshakes {
         return isNative
                 ? NATIVE_ENGINE_HEAP_BYTES
                 : JDK_ENGINE_HEAP_BYTES
-                        + HandshakeLimit.JDK_HEAP_PER_BYTE * Math.max(0, receivedBytes - UNCHARGED_BYTES_MAX);
+                        + HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE
+                                * Math.max(0, receivedBytes - UNCHARGED_BYTES_MAX);
     }
 
     /// Removes a pending connection; null if there is room for another one that takes this much heap.
@@ -292,7 +293,7 @@ final class TlsHandshakes {
                 if (handshake.isSuccess() && lacksHeapForSession(encryption)) {
                     encryption.engine().getSession().invalidate();
                     reject(context.channel());
-                    HandshakeLimit.dropEngine(context.channel());
+                    HandshakeLimit.freeTlsEngine(context.channel());
                 } else if (handshake.isSuccess()) {
                     var channel = context.channel();
                     addCompleted(channel);

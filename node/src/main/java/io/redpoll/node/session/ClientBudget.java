@@ -270,7 +270,8 @@ public final class ClientBudget {
 
     /// Whether a command may allocate this much off-heap memory, on top of what is in use, within the buffer limit.
     boolean hasRoomForBuffers(long bytes) {
-        return bufferBytes() + bytes <= limits.clientBuffersMax() && bytes <= MemoryCeiling.PROCESS.unreservedBytes();
+        return bufferBytes() + bytes <= limits.clientBuffersMax()
+                && bytes <= MemoryCeiling.PROCESS.unreservedRoomBytes();
     }
 
     /// The limit for the clients' buffers, which is lower if the process is short of memory. Connections that hold
@@ -279,7 +280,7 @@ public final class ClientBudget {
         var ceiling = MemoryCeiling.PROCESS;
         long max = limits.clientBuffersMax();
         long min = Math.min(max, max / 8 + (long) SESSION_BYTES * sessions.size());
-        return Math.clamp(usedBytes + ceiling.unreservedBytes() - ceiling.bytes() / 16, min, max);
+        return Math.clamp(usedBytes + ceiling.unreservedRoomBytes() - ceiling.bytes() / 16, min, max);
     }
 
     /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.
@@ -295,7 +296,7 @@ public final class ClientBudget {
 
     /// The buffers of the whole process.
     private static long bufferBytes() {
-        return PlatformDependent.usedDirectMemory() + SwappedBuffer.usedBytes();
+        return PlatformDependent.usedDirectMemory() + SwappedBuffer.totalCapacityBytes();
     }
 
     private long totalCountedBytes() {

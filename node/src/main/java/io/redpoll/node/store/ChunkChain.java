@@ -365,7 +365,7 @@ final class ChunkChain {
     ///
     /// @param withPrevious whether to look at the previous neighbour instead of the next one
     void compact(long chunk, boolean withPrevious) {
-        boolean isShortOfMemory = MemoryCeiling.PROCESS.isNearCeiling() || MemoryCeiling.PROCESS.isOverbooked();
+        boolean isShortOfMemory = MemoryCeiling.PROCESS.isNearCeiling() || MemoryCeiling.PROCESS.isOvercommitted();
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
         if (fitTogether(chunk, other, chunkBytesMax / (isShortOfMemory ? NEARLY_EMPTY_FACTOR : 2))) {
             long joined = withPrevious ? mergeChunks(other, chunk) : mergeChunks(chunk, other);

@@ -313,7 +313,7 @@ public abstract class RecordAccess {
 
     /// Whether the process has room for the record of a removal with names of this length, and for the journal's copy.
     static boolean hasRoomToJournalNames(long nameBytes) {
-        return nameBytes <= UNCHECKED_NAME_BYTES_MAX || 2 * nameBytes <= MemoryCeiling.PROCESS.unreservedBytes();
+        return nameBytes <= UNCHECKED_NAME_BYTES_MAX || 2 * nameBytes <= MemoryCeiling.PROCESS.unreservedRoomBytes();
     }
 
     /// Reports the removal of the found record, then removes it.

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// Used by one thread. An *entry* is the listpack's entry with the member's name.
 final class ScoredPack {
     private final ListpackText nameDecoder = new ListpackText();
-    private final MemorySegment digits = Arena.ofAuto().allocate(Doubles.LENGTH_MAX);
+    private final MemorySegment digits = Arena.ofAuto().allocate(Doubles.WRITTEN_BYTES_MAX);
     private final Slice formattedScore = new Slice();
     private final Slice storedScoreText = new Slice();
 

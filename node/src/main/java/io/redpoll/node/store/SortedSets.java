@@ -247,7 +247,8 @@ public final class SortedSets {
         boolean staysPacked =
                 entry != 0 || fitsListpack(access.encodings(), ScoredPack.count(valueAddress()) + 1L, name.length());
         if (!staysPacked
-                || !Listpack.canGrow(Listpack.bytes(valueAddress()), name.length() + (long) Doubles.LENGTH_MAX, 2)) {
+                || !Listpack.canGrow(
+                        Listpack.bytes(valueAddress()), name.length() + (long) Doubles.WRITTEN_BYTES_MAX, 2)) {
             unpack();
             members.put(name, score);
             return;

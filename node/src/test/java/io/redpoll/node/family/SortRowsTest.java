@@ -23,7 +23,7 @@ class SortRowsTest {
     private final NativeBytes otherBytes = new NativeBytes();
 
     private Slice slice(String text) {
-        return bytes.of(text.getBytes(StandardCharsets.ISO_8859_1));
+        return bytes.copyOf(text.getBytes(StandardCharsets.ISO_8859_1));
     }
 
     private static String random(Random random, int lengthMax) {
@@ -55,7 +55,10 @@ class SortRowsTest {
                 var row = expected.get(i);
                 if (byText) {
                     rows.setSortText(
-                            i, row.text == null ? null : otherBytes.of(row.text.getBytes(StandardCharsets.ISO_8859_1)));
+                            i,
+                            row.text == null
+                                    ? null
+                                    : otherBytes.copyOf(row.text.getBytes(StandardCharsets.ISO_8859_1)));
                 } else {
                     rows.setSortScore(i, row.score);
                 }

@@ -71,7 +71,7 @@ final class AofNode implements AutoCloseable {
     private static String words(Slice[] arguments, int count) {
         var text = new StringBuilder();
         for (int i = 0; i < count; i++) {
-            text.append(i == 0 ? "" : " ").append(arguments[i].begin(Integer.MAX_VALUE));
+            text.append(i == 0 ? "" : " ").append(arguments[i].prefixAsText(Integer.MAX_VALUE));
         }
         return text.toString();
     }
@@ -148,7 +148,7 @@ final class AofNode implements AutoCloseable {
         public void command(int db, Slice[] arguments, int count) {
             commands.add(db + ": " + words(arguments, count));
             if (arguments[0].is("SET")) {
-                keys.put(db + "/" + arguments[1], arguments[2].begin(Integer.MAX_VALUE));
+                keys.put(db + "/" + arguments[1], arguments[2].prefixAsText(Integer.MAX_VALUE));
             }
         }
 

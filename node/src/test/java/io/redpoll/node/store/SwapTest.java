@@ -177,7 +177,7 @@ class SwapTest {
             assertFalse(MemoryCeiling.isAboveLimitWith(0), "the process is above its limit");
         }
         record.release();
-        assertEquals(0, SwappedBuffer.usedBytes());
+        assertEquals(0, SwappedBuffer.totalCapacityBytes());
         assertFalse(Files.readString(Path.of("/proc/self/maps")).contains("temp-swap"), "a file is left");
     }
 }

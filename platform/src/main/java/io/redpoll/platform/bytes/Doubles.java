@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 /// and without allocation. For all others, `Double.toString` and `Double.parseDouble` are used.
 public final class Doubles {
     /// The length of the longest text: a sign, and 17 digits followed by 7 zeros.
-    public static final int LENGTH_MAX = 25;
+    public static final int WRITTEN_BYTES_MAX = 25;
 
     private static final int SIGNIFICANT_DIGITS = 17;
     private static final int MANTISSA_BITS = 52;
@@ -43,7 +43,7 @@ public final class Doubles {
         }
     }
 
-    private static final int TEXT_BYTES_MAX = 512;
+    private static final int PARSED_BYTES_MAX = 512;
     private static final Pattern DECIMAL = Pattern.compile("[+-]?(\\d+\\.?\\d*|\\.\\d+)([eE][+-]?\\d+)?");
     private static final Pattern HEXADECIMAL =
             Pattern.compile("([+-]?0[xX](?:[0-9a-fA-F]++\\.?[0-9a-fA-F]*|\\.[0-9a-fA-F]+))([pP][+-]?\\d+)?");
@@ -54,7 +54,7 @@ public final class Doubles {
     /// Parses all bytes as a number; NaN if they are not a number. As for scores in Redis, numbers that are too
     /// large or too small for a double are not valid (object.c, getDoubleFromObject).
     public static double parse(long address, int length) {
-        double quick = parseQuickly(address, length);
+        double quick = parsePlainDecimal(address, length);
         return Double.isNaN(quick) ? parseText(readText(address, length), false) : quick;
     }
 
@@ -85,7 +85,7 @@ public final class Doubles {
         if (length == 0) {
             return 0;
         }
-        double quick = parseQuickly(address + blanks, length - blanks);
+        double quick = parsePlainDecimal(address + blanks, length - blanks);
         return Double.isNaN(quick) ? parseText(readText(address + blanks, length - blanks), true) : quick;
     }
 
@@ -100,7 +100,7 @@ public final class Doubles {
     }
 
     private static String readText(long address, int length) {
-        if (length > TEXT_BYTES_MAX) {
+        if (length > PARSED_BYTES_MAX) {
             return "";
         }
         var bytes = new byte[length];
@@ -133,7 +133,7 @@ public final class Doubles {
     }
 
     /// Parses a number with up to 18 digits and no exponent; NaN for any other text, whether or not it is a number.
-    private static double parseQuickly(long address, int length) {
+    private static double parsePlainDecimal(long address, int length) {
         int at = 0;
         boolean negative = false;
         if (length > 0) {
@@ -196,7 +196,7 @@ public final class Doubles {
         return Double.longBitsToDouble(bits);
     }
 
-    /// Writes the number and returns its length, at most [#LENGTH_MAX].
+    /// Writes the number and returns its length, at most [#WRITTEN_BYTES_MAX].
     public static int write(long address, double value) {
         double size = Math.abs(value);
         if (value == Math.rint(value) && size <= INTEGER_FORMAT_MAX && !isNegativeZero(value)) {
@@ -210,8 +210,8 @@ public final class Doubles {
         }
         int sign = value < 0 ? 1 : 0;
         Memory.putByte(address, (byte) '-');
-        int length = size >= FAST_WRITE_MIN && size < FAST_WRITE_MAX ? writeShort(address + sign, size) : 0;
-        return sign + (length > 0 ? length : writeAny(address + sign, size));
+        int length = size >= FAST_WRITE_MIN && size < FAST_WRITE_MAX ? tryWriteUpTo15Digits(address + sign, size) : 0;
+        return sign + (length > 0 ? length : writeWithBigDecimal(address + sign, size));
     }
 
     private static boolean isNegativeZero(double value) {
@@ -220,7 +220,7 @@ public final class Doubles {
 
     /// Writes a number that needs at most 15 digits, and returns its length; returns 0 for other numbers. If 15 digits
     /// parse back to the number, removing their trailing zeros gives the shortest form.
-    private static int writeShort(long address, double value) {
+    private static int tryWriteUpTo15Digits(long address, double value) {
         int exponent = Math.max(FAST_WRITE_EXPONENT_MIN, (int) Math.floor(Math.log10(value)));
         long digits = significantDigits(value, exponent);
         if (digits >= POWERS_OF_TEN[SIGNIFICANT_DIGITS]) {
@@ -239,7 +239,7 @@ public final class Doubles {
         return isExact ? writeDecimal(address, digits, power) : 0;
     }
 
-    private static int writeAny(long address, double value) {
+    private static int writeWithBigDecimal(long address, double value) {
         var shortest = new BigDecimal(Double.toString(value)).stripTrailingZeros();
         return writeDecimal(address, shortest.unscaledValue().longValueExact(), -shortest.scale());
     }
@@ -278,23 +278,23 @@ public final class Doubles {
         int count = Numbers.write(address, digits);
         int exponent = power + count - 1;
         if (power >= 0 && exponent < count + 7) {
-            fill(address + count, power);
+            writeZeros(address + count, power);
             return count + power;
         }
         if (power < 0 && (power > -7 || Math.abs(exponent) < 4)) {
             if (exponent >= 0) {
-                insertPoint(address, exponent + 1, count);
+                insertDecimalPoint(address, exponent + 1, count);
                 return count + 1;
             }
             int zeros = -exponent;
             Memory.move(address, address + zeros + 1, count);
-            fill(address, zeros + 1);
+            writeZeros(address, zeros + 1);
             Memory.putByte(address + 1, (byte) '.');
             return count + zeros + 1;
         }
         int length = count;
         if (count > 1) {
-            insertPoint(address, 1, count);
+            insertDecimalPoint(address, 1, count);
             length++;
         }
         Memory.putByte(address + length, (byte) 'e');
@@ -302,12 +302,12 @@ public final class Doubles {
         return length + 2 + Numbers.write(address + length + 2, Math.abs(exponent));
     }
 
-    private static void insertPoint(long address, int at, int count) {
+    private static void insertDecimalPoint(long address, int at, int count) {
         Memory.move(address + at, address + at + 1, count - at);
         Memory.putByte(address + at, (byte) '.');
     }
 
-    private static void fill(long address, int zeros) {
+    private static void writeZeros(long address, int zeros) {
         for (int i = 0; i < zeros; i++) {
             Memory.putByte(address + i, (byte) '0');
         }

@@ -15,7 +15,7 @@ public final class Glob {
     public static final int REPEATED_COMPARISONS_MAX = 1 << 18;
 
     /// A longer character class matches nothing. No class needs more than all 256 bytes, each of them escaped.
-    private static final int CLASS_BYTES_MAX = 4096;
+    private static final int CHARACTER_CLASS_BYTES_MAX = 4096;
 
     private Glob() {}
 
@@ -76,7 +76,7 @@ public final class Glob {
     private static int matchElement(Slice pattern, int at, byte value, boolean ignoresCase) {
         return switch (pattern.at(at)) {
             case '?' -> at + 1;
-            case '[' -> matchClass(pattern, at + 1, value, ignoresCase);
+            case '[' -> matchCharacterClass(pattern, at + 1, value, ignoresCase);
             case '\\' -> {
                 int literal = at + 1 < pattern.length() ? at + 1 : at;
                 yield isSameByte(pattern.at(literal), value, ignoresCase) ? literal + 1 : ~(literal + 1);
@@ -87,7 +87,7 @@ public final class Glob {
 
     /// As in Redis, a class without a closing bracket extends to the end of the pattern, and the ends of a range may be
     /// in any order (util.c, stringmatchlen).
-    private static int matchClass(Slice pattern, int begin, byte value, boolean ignoresCase) {
+    private static int matchCharacterClass(Slice pattern, int begin, byte value, boolean ignoresCase) {
         int at = begin;
         boolean isNegated = at < pattern.length() && pattern.at(at) == '^';
         if (isNegated) {
@@ -95,7 +95,7 @@ public final class Glob {
         }
         boolean found = false;
         while (at < pattern.length() && pattern.at(at) != ']') {
-            if (at - begin > CLASS_BYTES_MAX) {
+            if (at - begin > CHARACTER_CLASS_BYTES_MAX) {
                 return ~pattern.length();
             }
             if (pattern.at(at) == '\\' && at + 1 < pattern.length()) {

@@ -12,13 +12,14 @@ import io.redpoll.platform.process.MemoryCeiling;
 public final class GrowingBuffers {
     /// From this size on, the C library enlarges a buffer by moving its pages instead of its bytes
     /// (`MALLOC_MMAP_THRESHOLD_` in `bin/launch`).
-    private static final int LARGE_BYTES = 1 << 20;
+    private static final int LARGE_BUFFER_BYTES_MIN = 1 << 20;
 
     private static final boolean HAS_MEMORY_LIMIT = MemoryCeiling.LIMIT_BYTES > 0;
 
     /// The most capacity that a buffer gets beyond what is needed.
-    private static final long SPARE_BYTES_MAX =
-            HAS_MEMORY_LIMIT ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BYTES, 4 << 20) : Integer.MAX_VALUE;
+    private static final long SPARE_BYTES_MAX = HAS_MEMORY_LIMIT
+            ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BUFFER_BYTES_MIN, 4 << 20)
+            : Integer.MAX_VALUE;
 
     private GrowingBuffers() {}
 
@@ -49,7 +50,8 @@ public final class GrowingBuffers {
         if (needed <= buffer.capacity()) {
             return 0;
         }
-        long preferred = Math.min(size + (size < LARGE_BYTES ? size : size / 2), BufferTooLongException.BYTES_MAX);
+        long preferred =
+                Math.min(size + (size < LARGE_BUFFER_BYTES_MIN ? size : size / 2), BufferTooLongException.BYTES_MAX);
         return Math.clamp(preferred, needed, needed + SPARE_BYTES_MAX) - buffer.capacity();
     }
 
@@ -60,10 +62,10 @@ public final class GrowingBuffers {
             int before = buffer.capacity();
             return makeResident(buffer.capacity(capacity), before);
         }
-        return move(buffer, allocate(buffer.alloc(), capacity));
+        return copyAndRelease(buffer, allocate(buffer.alloc(), capacity));
     }
 
-    private static ByteBuf move(ByteBuf from, ByteBuf to) {
+    private static ByteBuf copyAndRelease(ByteBuf from, ByteBuf to) {
         to.writeBytes(from);
         from.release();
         return to;
@@ -71,18 +73,18 @@ public final class GrowingBuffers {
 
     /// Makes the unused pages of a large buffer resident, from an index on, or replaces the buffer.
     private static ByteBuf makeResident(ByteBuf buffer, int from) {
-        if (!HAS_MEMORY_LIMIT || buffer.capacity() < LARGE_BYTES) {
+        if (!HAS_MEMORY_LIMIT || buffer.capacity() < LARGE_BUFFER_BYTES_MIN) {
             return buffer;
         }
         long address = buffer.memoryAddress() + from;
         long bytes = (long) buffer.capacity() - from;
-        if (ResidentPages.needsCheck(buffer.capacity())) {
+        if (ResidentPages.needsLimitCheck(buffer.capacity())) {
             if (buffer instanceof SwappedBuffer || ResidentPages.tryPopulate(address, bytes)) {
                 return buffer;
             }
             var file = SwappedBuffer.tryAllocate(buffer.capacity());
             if (file != null) {
-                return move(buffer, file);
+                return copyAndRelease(buffer, file);
             }
         }
         ResidentPages.populate(address, bytes);

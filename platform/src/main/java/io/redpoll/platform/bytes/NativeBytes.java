@@ -13,7 +13,7 @@ public final class NativeBytes {
     private MemorySegment memory = Arena.ofAuto().allocate(INITIAL_BYTES);
 
     /// Copies the bytes; the result is valid until the next call.
-    public Slice of(byte[] bytes) {
+    public Slice copyOf(byte[] bytes) {
         var copy = reserve(bytes.length);
         Memory.copy(bytes, 0, copy.address(), bytes.length);
         return copy;

@@ -14,7 +14,7 @@ public final class ResidentPages {
     private ResidentPages() {}
 
     /// Whether an allocation of this size could take the process above its memory limit.
-    public static boolean needsCheck(long bytes) {
+    public static boolean needsLimitCheck(long bytes) {
         return MemoryCeiling.LIMIT_BYTES > 0 && bytes >= CHECKED_BYTES_MIN;
     }
 
@@ -23,7 +23,7 @@ public final class ResidentPages {
     /// @return false if the rest does not fit; the earlier pages stay resident
     public static boolean tryPopulate(long address, long bytes) {
         for (long at = 0; at < bytes; at += STEP_BYTES) {
-            if (MemoryCeiling.isAtLimitWith(bytes - at)) {
+            if (MemoryCeiling.isNearLimitWith(bytes - at)) {
                 return false;
             }
             populate(address + at, Math.min(STEP_BYTES, bytes - at));

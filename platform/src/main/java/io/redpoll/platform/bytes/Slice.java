@@ -159,7 +159,7 @@ public final class Slice {
     /// The first bytes decoded as UTF-8, for messages.
     ///
     /// @param bytesMax the maximum number of bytes to decode
-    public String begin(int bytesMax) {
+    public String prefixAsText(int bytesMax) {
         var bytes = new byte[Math.min(length, bytesMax)];
         Memory.copy(address, bytes, 0, bytes.length);
         return new String(bytes, StandardCharsets.UTF_8);

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /// A buffer in a mapped file. It can double without moving. Its capacity still grows in steps, because owners check
 /// their limits at each one.
 public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
-    private static final AtomicLong USED_BYTES = new AtomicLong();
+    private static final AtomicLong TOTAL_CAPACITY_BYTES = new AtomicLong();
 
     private static volatile Mapper mapper = (_, _) -> null;
 
@@ -30,7 +30,7 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     private SwappedBuffer(Arena arena, ByteBuffer file) {
         super(UnpooledByteBufAllocator.DEFAULT, file, file.capacity());
         this.arena = arena;
-        USED_BYTES.addAndGet(file.capacity());
+        TOTAL_CAPACITY_BYTES.addAndGet(file.capacity());
     }
 
     /// Without this call, no buffer moves to a file.
@@ -54,8 +54,8 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     }
 
     /// The capacity of all such buffers, which Netty does not count. Safe for any thread.
-    public static long usedBytes() {
-        return USED_BYTES.get();
+    public static long totalCapacityBytes() {
+        return TOTAL_CAPACITY_BYTES.get();
     }
 
     @Override
@@ -67,7 +67,7 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     public ByteBuf capacity(int newCapacity) {
         checkNewCapacity(newCapacity);
         trimIndicesToCapacity(newCapacity);
-        USED_BYTES.addAndGet((long) newCapacity - capacity());
+        TOTAL_CAPACITY_BYTES.addAndGet((long) newCapacity - capacity());
         unusedBytes = maxCapacity() - newCapacity;
         return this;
     }
@@ -75,7 +75,7 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     @Override
     protected void deallocate() {
         super.deallocate();
-        USED_BYTES.addAndGet(-capacity());
+        TOTAL_CAPACITY_BYTES.addAndGet(-capacity());
         arena.close();
     }
 }

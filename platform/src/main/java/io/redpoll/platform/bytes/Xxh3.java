@@ -38,18 +38,18 @@ public final class Xxh3 {
 
     public static long of(long address, int length) {
         if (length > 240) {
-            return ofMoreThan240(address, length);
+            return hashOver240Bytes(address, length);
         }
         if (length > 128) {
-            return ofUpTo240(address, length);
+            return hashUpTo240Bytes(address, length);
         }
         if (length > 16) {
-            return ofUpTo128(address, length);
+            return hashUpTo128Bytes(address, length);
         }
-        return ofUpTo16(address, length);
+        return hashUpTo16Bytes(address, length);
     }
 
-    private static long ofUpTo16(long address, int length) {
+    private static long hashUpTo16Bytes(long address, int length) {
         if (length > 8) {
             long low = Memory.getLong(address) ^ secretWordAt(24) ^ secretWordAt(32);
             long high = Memory.getLong(address + length - 8) ^ secretWordAt(40) ^ secretWordAt(48);
@@ -75,7 +75,7 @@ public final class Xxh3 {
         return avalancheXxh64(secretWordAt(56) ^ secretWordAt(64));
     }
 
-    private static long ofUpTo128(long address, int length) {
+    private static long hashUpTo128Bytes(long address, int length) {
         long sum = length * PRIME64_1;
         for (int i = (length - 1) >> 5; i >= 0; i--) {
             sum += mix16Bytes(address + 16L * i, 32 * i);
@@ -84,7 +84,7 @@ public final class Xxh3 {
         return avalanche(sum);
     }
 
-    private static long ofUpTo240(long address, int length) {
+    private static long hashUpTo240Bytes(long address, int length) {
         long sum = length * PRIME64_1;
         for (int i = 0; i < 8; i++) {
             sum += mix16Bytes(address + 16L * i, 16 * i);
@@ -96,7 +96,7 @@ public final class Xxh3 {
         return avalanche(sum + mix16Bytes(address + length - 16, 136 - 17));
     }
 
-    private static long ofMoreThan240(long address, int length) {
+    private static long hashOver240Bytes(long address, int length) {
         long[] sums = {PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3, PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1};
         long last = address + length - STRIPE_BYTES;
         long at = address;

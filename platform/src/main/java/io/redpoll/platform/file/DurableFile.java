@@ -10,14 +10,14 @@ import java.nio.file.StandardOpenOption;
 
 /// Writes small files so that a power failure leaves the old content or the new one, never a part or an empty file.
 public final class DurableFile {
-    private static final String UNFINISHED_SUFFIX = ".part";
+    private static final String TEMP_FILE_SUFFIX = ".part";
 
     private DurableFile() {}
 
     /// Replaces the content of a file, or creates the file with mode 600. The content is on disk when this method
     /// returns. Two threads must not write the same file at once: one would publish the other's unfinished copy.
     public static void write(Path file, byte[] content) throws IOException {
-        var unfinished = file.resolveSibling(file.getFileName() + UNFINISHED_SUFFIX);
+        var unfinished = file.resolveSibling(file.getFileName() + TEMP_FILE_SUFFIX);
         try (var channel = PrivateFiles.createReplacement(unfinished, file, PrivateFiles.OWNER_ONLY)) {
             var bytes = ByteBuffer.wrap(content);
             while (bytes.hasRemaining()) {

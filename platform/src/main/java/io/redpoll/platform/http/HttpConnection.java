@@ -48,7 +48,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     private static final int LINES_PER_BODY_BYTE = 3;
 
     private final SocketChannel channel;
-    private final InetAddress peer;
+    private final InetAddress peerAddress;
     private final HttpListener.Limits limits;
     private final HttpListener.Handler handler;
     private final Executor handlerExecutor;
@@ -69,7 +69,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
             Executor handlerExecutor,
             Consumer<HttpConnection> onEnd) {
         this.channel = channel;
-        this.peer = channel.remoteAddress().getAddress();
+        this.peerAddress = channel.remoteAddress().getAddress();
         this.limits = limits;
         this.handler = handler;
         this.handlerExecutor = handlerExecutor;
@@ -85,7 +85,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
                 .setTrailersFactory(counting);
         channel.pipeline().addLast(new LineLimit(), new HttpRequestDecoder(decoding), new HttpResponseEncoder(), this);
         startTimeout();
-        channel.closeFuture().addListener(_ -> endIfDone());
+        channel.closeFuture().addListener(_ -> reportEndIfDone());
     }
 
     private void checkHeader(CharSequence name) {
@@ -112,8 +112,8 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
         }
     }
 
-    InetAddress peer() {
-        return peer;
+    InetAddress peerAddress() {
+        return peerAddress;
     }
 
     /// Whether the connection waits for its peer to send the request or to receive the answer.
@@ -139,11 +139,11 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
             return;
         }
         if (part instanceof HttpRequest request) {
-            begin(request);
+            beginExchange(request);
         }
         var current = exchange;
         if (current != null && part instanceof HttpContent content) {
-            boolean fits = current.tryAddToBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
+            boolean fits = current.tryAppendToRequestBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
             if (!fits || content instanceof LastHttpContent) {
                 stopReading();
                 stopTimeout();
@@ -153,7 +153,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
         }
     }
 
-    private void begin(HttpRequest request) {
+    private void beginExchange(HttpRequest request) {
         try {
             var begun = new HttpExchange(channel, request, new URI(request.uri()), limits.timeout());
             bodyBytesMax = handler.bodyBytesMax(begun);
@@ -198,7 +198,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
         isAnswering = false;
         startTimeout();
         current.closeWhenSent();
-        endIfDone();
+        reportEndIfDone();
     }
 
     private void startTimeout() {
@@ -211,7 +211,7 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
         }
     }
 
-    private void endIfDone() {
+    private void reportEndIfDone() {
         if (!isAnswering && !channel.isOpen()) {
             stopTimeout();
             onEnd.accept(this);

@@ -35,7 +35,7 @@ public final class HttpExchange {
     private final HttpHeaders responseHeaders = new DefaultHttpHeaders();
 
     /// Null if the body is too long.
-    private @Nullable ByteArrayOutputStream body = new ByteArrayOutputStream(0);
+    private @Nullable ByteArrayOutputStream requestBody = new ByteArrayOutputStream(0);
 
     private @Nullable ChannelFuture lastWrite;
 
@@ -77,18 +77,18 @@ public final class HttpExchange {
     }
 
     /// The body of the request; null if it was longer than [HttpListener.Handler#bodyBytesMax].
-    public byte @Nullable [] body() {
-        return body == null ? null : body.toByteArray();
+    public byte @Nullable [] requestBody() {
+        return requestBody == null ? null : requestBody.toByteArray();
     }
 
     /// Returns false if the body is too long.
-    boolean tryAddToBody(byte[] bytes, int bytesMax) {
-        if (body != null && bytes.length <= bytesMax - body.size()) {
-            body.writeBytes(bytes);
+    boolean tryAppendToRequestBody(byte[] bytes, int bytesMax) {
+        if (requestBody != null && bytes.length <= bytesMax - requestBody.size()) {
+            requestBody.writeBytes(bytes);
         } else {
-            body = null;
+            requestBody = null;
         }
-        return body != null;
+        return requestBody != null;
     }
 
     /// Sets a header of the response.
@@ -97,7 +97,7 @@ public final class HttpExchange {
     }
 
     /// Sends the whole response, without waiting for the peer. The content must not be changed any more.
-    public void send(int statusCode, byte[] content) {
+    public void sendResponse(int statusCode, byte[] content) {
         var sent = method().equals("HEAD") ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(content);
         var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(statusCode), sent);
         response.headers().set(responseHeaders).setInt(HttpHeaderNames.CONTENT_LENGTH, content.length);
@@ -105,12 +105,12 @@ public final class HttpExchange {
     }
 
     /// Begins a response with status 200 whose content ends when the handler returns.
-    public void beginStream() {
+    public void beginStreamedResponse() {
         lastWrite = channel.writeAndFlush(
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK, responseHeaders));
     }
 
-    /// Sends more content after [#beginStream()], and waits until the operating system has taken it.
+    /// Sends more content after [#beginStreamedResponse()], and waits until the operating system has taken it.
     ///
     /// @throws IOException if the peer has closed the connection, or does not read in time
     public void writeToStream(byte[] content) throws IOException {

@@ -41,15 +41,16 @@ public final class HttpListener implements AutoCloseable {
     private static final int HANDSHAKE_BYTES_MAX = 6 << 10;
 
     /// A handshake with one such ClientHello is never refused, because it may be a health check.
-    private static final int UNCHECKED_HANDSHAKE_BYTES_MAX = 2 << 10;
+    private static final int EXEMPT_HANDSHAKE_BYTES_MAX = 2 << 10;
 
-    private static final int HANDSHAKE_HEAP_BYTES_MAX = HandshakeLimit.JDK_HEAP_PER_BYTE * HANDSHAKE_BYTES_MAX;
+    private static final int HANDSHAKE_HEAP_BYTES_MAX =
+            HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE * HANDSHAKE_BYTES_MAX;
 
     /// The heap that the headers of an incomplete request can take.
     private static final int REQUEST_HEAP_BYTES = 64 << 10;
 
     /// So many connections need no room in the heap: for health checks and an operator.
-    private static final int UNCHECKED_CONNECTIONS_MAX = 16;
+    private static final int HEAP_EXEMPT_CONNECTIONS_MAX = 16;
 
     /// How much is read from one connection before the others. With TLS, each 23 bytes may be a record to decrypt.
     private static final int BYTES_PER_READ_MAX = 4 << 10;
@@ -94,7 +95,7 @@ public final class HttpListener implements AutoCloseable {
                 .group(loop)
                 .channel(NioServerSocketChannel.class)
                 .option(ChannelOption.SO_BACKLOG, BACKLOG)
-                .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BYTES)
+                .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BUFFER_BYTES)
                 // Heap buffers: with a pool of direct ones, each connection would get its own copy of a large answer.
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false))
                 .childOption(
@@ -146,12 +147,12 @@ public final class HttpListener implements AutoCloseable {
     private boolean isFull() {
         int count = connections.size();
         return count >= limits.connectionsMax()
-                || (count >= UNCHECKED_CONNECTIONS_MAX
+                || (count >= HEAP_EXEMPT_CONNECTIONS_MAX
                         && !MeasuredHeap.allowsGrowth((count + 1L) * REQUEST_HEAP_BYTES, REQUEST_HEAP_BYTES));
     }
 
     private static boolean hasHeapForHandshake(int receivedBytes) {
-        return receivedBytes <= UNCHECKED_HANDSHAKE_BYTES_MAX
+        return receivedBytes <= EXEMPT_HANDSHAKE_BYTES_MAX
                 || MeasuredHeap.allowsGrowth(HANDSHAKE_HEAP_BYTES_MAX, HANDSHAKE_HEAP_BYTES_MAX);
     }
 
@@ -164,10 +165,10 @@ public final class HttpListener implements AutoCloseable {
         var counts = new HashMap<InetAddress, Integer>();
         int most = 0;
         for (var connection : waiting) {
-            most = Math.max(most, counts.merge(connection.peer(), 1, Integer::sum));
+            most = Math.max(most, counts.merge(connection.peerAddress(), 1, Integer::sum));
         }
         for (var connection : waiting) {
-            if (counts.getOrDefault(connection.peer(), 0) == most) {
+            if (counts.getOrDefault(connection.peerAddress(), 0) == most) {
                 connections.remove(connection);
                 connection.abort();
                 return true;

@@ -28,7 +28,7 @@ public final class HttpPort implements AutoCloseable {
     /// How many requests may wait for a page. The other connections stay available for health checks.
     private static final int PAGE_REQUESTS_MAX = 16;
 
-    private static final int UNREAD_BYTES_MAX = 4 << 20;
+    private static final int UNSENT_PAGE_BYTES_MAX = 4 << 20;
 
     private final Map<String, Consumer<HttpExchange>> handlersByPath = new ConcurrentSkipListMap<>();
     private final Semaphore pageRequestPermits = new Semaphore(PAGE_REQUESTS_MAX);
@@ -106,7 +106,7 @@ public final class HttpPort implements AutoCloseable {
         }
         answer(exchange, 200, page);
         latestPageExchanges.add(exchange);
-        int countMax = Math.clamp(UNREAD_BYTES_MAX / (page.body().length + 1), 2, PAGE_REQUESTS_MAX);
+        int countMax = Math.clamp(UNSENT_PAGE_BYTES_MAX / (page.body().length + 1), 2, PAGE_REQUESTS_MAX);
         while (latestPageExchanges.size() > countMax) {
             latestPageExchanges.remove().abortIfUnsent();
         }
@@ -154,7 +154,7 @@ public final class HttpPort implements AutoCloseable {
 
     private static void answer(HttpExchange exchange, int statusCode, Page page) {
         exchange.setHeader("Content-Type", page.contentType());
-        exchange.send(statusCode, page.body());
+        exchange.sendResponse(statusCode, page.body());
     }
 
     @Override

@@ -17,7 +17,7 @@ import javax.net.ssl.SSLHandshakeException;
 /// event loop holds at most one that is not charged.
 public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     /// A crafted certificate or list of authorities takes up to this many times its size when it is parsed.
-    public static final int JDK_HEAP_PER_BYTE = 70;
+    public static final int HEAP_BYTES_PER_RECEIVED_BYTE = 70;
 
     /// The memory of one incomplete handshake.
     @FunctionalInterface
@@ -72,7 +72,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
             context.pipeline().remove(this);
         } else if (encryption.handshakeFuture().isDone()) {
             context.close();
-            dropEngine(context.channel());
+            freeTlsEngine(context.channel());
         } else {
             try {
                 checkLimitAndCharge(receivedBytes, bytesMax, charge);
@@ -85,7 +85,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     private static void refuse(ChannelHandlerContext context, IOException reason) {
         context.fireExceptionCaught(reason);
         context.close();
-        dropEngine(context.channel());
+        freeTlsEngine(context.channel());
     }
 
     /// Throws if a handshake that needs more bytes must end.
@@ -101,7 +101,7 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     /// Frees the TLS engine of a connection that has just been closed. Call it on the connection's event loop.
     ///
     /// Netty does that only after the loop has read from all other connections, whose engines may grow, too.
-    public static void dropEngine(Channel closedChannel) {
+    public static void freeTlsEngine(Channel closedChannel) {
         var encryption = closedChannel.pipeline().get(SslHandler.class);
         if (encryption != null && !closedChannel.isOpen()) {
             closedChannel.pipeline().replace(encryption, null, new Discard());

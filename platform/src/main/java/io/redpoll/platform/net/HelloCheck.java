@@ -26,40 +26,40 @@ final class HelloCheck {
 
     // The current message.
     private int offsetInMessage;
-    private int type;
+    private int currentMessageType;
     private int bodyBytes;
-    private int suitesOffset;
-    private int suitesBytes;
+    private int cipherSuitesOffset;
+    private int cipherSuitesBytes;
 
     /// Checks the next byte of the handshake's records.
     void checkNextByte(byte next) throws SSLHandshakeException {
         int value = Byte.toUnsignedInt(next);
         if (offsetInMessage == 0) {
-            begin(value);
+            beginMessage(value);
         } else if (offsetInMessage < HEADER_BYTES) {
             bodyBytes = bodyBytes << 8 | value;
-        } else if (type == CLIENT_HELLO) {
-            checkClientHello(value);
+        } else if (currentMessageType == CLIENT_HELLO) {
+            checkClientHelloByte(value);
         }
         offsetInMessage = offsetInMessage + 1 == HEADER_BYTES + bodyBytes ? 0 : offsetInMessage + 1;
     }
 
-    private void begin(int messageType) throws SSLHandshakeException {
-        type = messageType;
+    private void beginMessage(int messageType) throws SSLHandshakeException {
+        currentMessageType = messageType;
         bodyBytes = 0;
-        suitesOffset = 0;
-        suitesBytes = 0;
-        if ((type == CLIENT_HELLO || type == SERVER_HELLO) && ++helloCount > HELLOS_MAX) {
+        cipherSuitesOffset = 0;
+        cipherSuitesBytes = 0;
+        if ((currentMessageType == CLIENT_HELLO || currentMessageType == SERVER_HELLO) && ++helloCount > HELLOS_MAX) {
             throw new SSLHandshakeException("the handshake has more than " + HELLOS_MAX + " hello messages");
         }
     }
 
-    private void checkClientHello(int value) throws SSLHandshakeException {
+    private void checkClientHelloByte(int value) throws SSLHandshakeException {
         if (offsetInMessage == SESSION_ID_LENGTH_OFFSET) {
-            suitesOffset = offsetInMessage + 1 + value + 2;
-        } else if (offsetInMessage == suitesOffset - 2 || offsetInMessage == suitesOffset - 1) {
-            suitesBytes = suitesBytes << 8 | value;
-        } else if ((long) offsetInMessage * Math.min(offsetInMessage, suitesBytes) > CLIENT_HELLO_WORK_MAX) {
+            cipherSuitesOffset = offsetInMessage + 1 + value + 2;
+        } else if (offsetInMessage == cipherSuitesOffset - 2 || offsetInMessage == cipherSuitesOffset - 1) {
+            cipherSuitesBytes = cipherSuitesBytes << 8 | value;
+        } else if ((long) offsetInMessage * Math.min(offsetInMessage, cipherSuitesBytes) > CLIENT_HELLO_WORK_MAX) {
             throw new SSLHandshakeException("the ClientHello has too many cipher suites for its size");
         }
     }

@@ -37,19 +37,20 @@ public final class HostLookups {
             Thread.ofPlatform().name("host lookup").daemon().factory());
 
     /// For the names of known nodes and sentinels, and for those in the configuration.
-    public static final HostLookups KNOWN_HOSTS = new HostLookups(32, InetAddress::getAllByName, LOOKUP_EXECUTOR);
+    public static final HostLookups FOR_KNOWN_HOSTS = new HostLookups(32, InetAddress::getAllByName, LOOKUP_EXECUTOR);
 
-    /// For the names that a client can make up. They never delay those of [#KNOWN_HOSTS].
-    public static final HostLookups UNTRUSTED_HOSTS = new HostLookups(8, InetAddress::getAllByName, LOOKUP_EXECUTOR);
+    /// For the names that a client can make up. They never delay those of [#FOR_KNOWN_HOSTS].
+    public static final HostLookups FOR_UNTRUSTED_HOSTS =
+            new HostLookups(8, InetAddress::getAllByName, LOOKUP_EXECUTOR);
 
     /// How long a start may try one name after the other.
-    public static final long SEARCH_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    public static final long STARTUP_LOOKUPS_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     /// For callers that have no timeout of their own.
     private static final int WAIT_MS_MAX = 60_000;
 
     /// For IPv4 and for IPv6. A name can have thousands of addresses, and each channel keeps its own list.
-    private static final int FAMILY_ADDRESSES_MAX = 8;
+    private static final int ADDRESSES_PER_IP_FAMILY_MAX = 8;
 
     private static final int CACHED_NAMES_MAX = 256;
 
@@ -87,7 +88,7 @@ public final class HostLookups {
     private final SequencedSet<String> queuedNames = new LinkedHashSet<>();
 
     @GuardedBy("this")
-    private int runningCount;
+    private int runningLookupCount;
 
     public HostLookups(int runningLookupsMax, Resolver resolver, Executor lookupExecutor) {
         this.runningLookupsMax = runningLookupsMax;
@@ -144,7 +145,7 @@ public final class HostLookups {
 
     /// Returns false if a thread is free.
     private synchronized boolean refreshLaterIfBusy(String name) {
-        boolean isBusy = runningCount == runningLookupsMax;
+        boolean isBusy = runningLookupCount == runningLookupsMax;
         if (isBusy && !callersByName.containsKey(name)) {
             callersByName.put(name, new ArrayList<>());
             queuedNames.add(name);
@@ -159,10 +160,10 @@ public final class HostLookups {
         if (isNew) {
             queuedNames.add(name);
         }
-        if (!isNew || runningCount == runningLookupsMax) {
+        if (!isNew || runningLookupCount == runningLookupsMax) {
             return false;
         }
-        runningCount++;
+        runningLookupCount++;
         return true;
     }
 
@@ -177,7 +178,7 @@ public final class HostLookups {
     }
 
     private void lookUpQueuedNames() {
-        for (var name = nextName(); name != null; name = nextName()) {
+        for (var name = takeNextQueuedName(); name != null; name = takeNextQueuedName()) {
             try {
                 var addresses = addressesOf(name);
                 lastKnownAddresses.put(name, addresses.getFirst());
@@ -196,7 +197,7 @@ public final class HostLookups {
                     .collect(Collectors.groupingBy(InetAddress::getClass, LinkedHashMap::new, Collectors.toList()))
                     .values()
                     .stream()
-                    .flatMap(family -> family.stream().limit(FAMILY_ADDRESSES_MAX))
+                    .flatMap(family -> family.stream().limit(ADDRESSES_PER_IP_FAMILY_MAX))
                     .toList();
             addressCache.put(name, addresses);
         }
@@ -204,9 +205,9 @@ public final class HostLookups {
     }
 
     /// Returns null if the thread must end.
-    private synchronized @Nullable String nextName() {
+    private synchronized @Nullable String takeNextQueuedName() {
         if (queuedNames.isEmpty()) {
-            runningCount--;
+            runningLookupCount--;
             return null;
         }
         return queuedNames.removeFirst();

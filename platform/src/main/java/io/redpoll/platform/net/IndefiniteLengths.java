@@ -20,7 +20,7 @@ public final class IndefiniteLengths {
     private int endMarkerCount;
 
     /// Adds the next byte, and returns whether there may be too many such elements now.
-    public boolean isExceededWith(byte next) {
+    public boolean addAndCheckIfTooMany(byte next) {
         boolean isEnd = previousByte == 0 && next == 0;
         startMarkerCount += (previousByte & CONSTRUCTED_BIT) != 0 && next == INDEFINITE_LENGTH ? 1 : 0;
         endMarkerCount += isEnd ? 1 : 0;

@@ -20,7 +20,7 @@ public final class JdkSslHandler extends SslHandler {
     /// The largest record that TLS allows (RFC 5246, section 6.2.3). Netty would wait for one of up to 64 KiB.
     static final int RECORD_BYTES_MAX = PlainHandshakeCheck.HEADER_BYTES + (16 << 10) + (2 << 10);
 
-    private final DataWatch dataWatch = new DataWatch();
+    private final DataWatch plaintextDetector = new DataWatch();
     private final PostHandshakeLimit postHandshakeLimit;
 
     public JdkSslHandler(SSLEngine engine) {
@@ -37,7 +37,7 @@ public final class JdkSslHandler extends SslHandler {
     @Override
     public void handlerAdded(ChannelHandlerContext context) throws Exception {
         super.handlerAdded(context);
-        context.pipeline().addAfter(context.name(), null, dataWatch);
+        context.pipeline().addAfter(context.name(), null, plaintextDetector);
     }
 
     @Override
@@ -77,11 +77,11 @@ public final class JdkSslHandler extends SslHandler {
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws SSLException {
         boolean isEstablished = handshakeFuture().isDone();
         int start = in.readerIndex();
-        dataWatch.hasData = false;
+        plaintextDetector.hasData = false;
         super.decode(context, in, out);
         try {
             if (isEstablished) {
-                postHandshakeLimit.addRecord(in.readerIndex() - start, dataWatch.hasData);
+                postHandshakeLimit.addRecord(in.readerIndex() - start, plaintextDetector.hasData);
             } else if (handshakeFuture().isSuccess()) {
                 PostHandshakeLimit.checkLastHandshakeRecord(in.readerIndex() - start);
             }
@@ -95,7 +95,7 @@ public final class JdkSslHandler extends SslHandler {
 
     private static void closeSocket(ChannelHandlerContext context) {
         context.close();
-        HandshakeLimit.dropEngine(context.channel());
+        HandshakeLimit.freeTlsEngine(context.channel());
     }
 
     /// Static, so that it does not keep the engine alive.

@@ -13,7 +13,7 @@ public final class KeyUpdateLimit extends ChannelOutboundHandlerAdapter {
     private static final int RECORD_BYTES_MAX = 48;
     private static final int UNSENT_RECORDS_MAX = 64;
 
-    private int unsentCount;
+    private int unsentRecordCount;
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
@@ -28,9 +28,9 @@ public final class KeyUpdateLimit extends ChannelOutboundHandlerAdapter {
         }
         var copy = context.alloc().buffer(record.readableBytes()).writeBytes(record);
         record.release();
-        unsentCount++;
-        context.write(copy, promise.unvoid()).addListener(sent -> unsentCount--);
-        if (unsentCount > UNSENT_RECORDS_MAX) {
+        unsentRecordCount++;
+        context.write(copy, promise.unvoid()).addListener(sent -> unsentRecordCount--);
+        if (unsentRecordCount > UNSENT_RECORDS_MAX) {
             context.close();
         }
     }

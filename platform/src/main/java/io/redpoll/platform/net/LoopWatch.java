@@ -36,7 +36,7 @@ public final class LoopWatch {
     }
 
     /// Adds loops that are not checked yet, and forgets those that have ended.
-    public void add(Iterable<? extends Executor> executors) {
+    public void addLoops(Iterable<? extends Executor> executors) {
         loops.removeIf(loop -> loop.executor instanceof ExecutorService service && service.isShutdown());
         for (Executor added : executors) {
             if (loops.stream().noneMatch(loop -> loop.executor.equals(added))) {
@@ -87,7 +87,7 @@ public final class LoopWatch {
         }
 
         void submitProbe() {
-            if (!begin()) {
+            if (!tryBeginProbe()) {
                 return;
             }
             try {
@@ -98,7 +98,7 @@ public final class LoopWatch {
         }
 
         /// Whether the last task has run, so that another one can be submitted.
-        private synchronized boolean begin() {
+        private synchronized boolean tryBeginProbe() {
             if (isProbePending) {
                 return false;
             }

@@ -17,39 +17,41 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
     static final int UNCHARGED_BYTES_MAX = 8 << 10;
 
     /// So many incomplete handshakes need no room in the heap. More than a sentinel has with strangers.
-    static final int UNCHECKED_HANDSHAKES_MAX = 8;
+    static final int HEAP_EXEMPT_HANDSHAKES_MAX = 8;
 
-    private static final long USUAL_HEAP_BYTES_MAX = (long) HandshakeLimit.JDK_HEAP_PER_BYTE * UNCHARGED_BYTES_MAX;
+    private static final long TYPICAL_HANDSHAKE_HEAP_BYTES =
+            (long) HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE * UNCHARGED_BYTES_MAX;
 
     /// For all handshakes together. Even the smallest heap has room for more than a sentinel has with strangers.
-    static final long HEAP_BYTES_MAX = Math.max(12 << 20, Runtime.getRuntime().maxMemory() / 16);
+    static final long TOTAL_HEAP_BYTES_MAX =
+            Math.max(12 << 20, Runtime.getRuntime().maxMemory() / 16);
 
     private static final AtomicInteger HANDSHAKE_COUNT = new AtomicInteger();
     private static final AtomicLong USED_BYTES = new AtomicLong();
 
-    private final BooleanSupplier hasHeap;
-    private boolean isCounted;
+    private final BooleanSupplier hasHeapRoom;
+    private boolean isInHandshakeCount;
     private long chargedBytes;
 
     OutgoingCharge() {
         this(OutgoingCharge::hasHeapForHandshake);
     }
 
-    /// @param hasHeap whether the heap has room for a usual handshake
-    OutgoingCharge(BooleanSupplier hasHeap) {
-        this.hasHeap = hasHeap;
+    /// @param hasHeapRoom whether the heap has room for a usual handshake
+    OutgoingCharge(BooleanSupplier hasHeapRoom) {
+        this.hasHeapRoom = hasHeapRoom;
     }
 
     /// Whether the measured heap has room for a usual handshake.
     static boolean hasHeapForHandshake() {
-        return MeasuredHeap.allowsGrowth(USUAL_HEAP_BYTES_MAX, USUAL_HEAP_BYTES_MAX);
+        return MeasuredHeap.allowsGrowth(TYPICAL_HANDSHAKE_HEAP_BYTES, TYPICAL_HANDSHAKE_HEAP_BYTES);
     }
 
     @Override
     public boolean tryGrowTo(int receivedBytes) {
-        int count = isCounted ? HANDSHAKE_COUNT.get() : HANDSHAKE_COUNT.incrementAndGet();
-        isCounted = true;
-        if ((count <= UNCHECKED_HANDSHAKES_MAX || hasHeap.getAsBoolean()) && tryCharge(receivedBytes)) {
+        int count = isInHandshakeCount ? HANDSHAKE_COUNT.get() : HANDSHAKE_COUNT.incrementAndGet();
+        isInHandshakeCount = true;
+        if ((count <= HEAP_EXEMPT_HANDSHAKES_MAX || hasHeapRoom.getAsBoolean()) && tryCharge(receivedBytes)) {
             return true;
         }
         release();
@@ -57,23 +59,23 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
     }
 
     private boolean tryCharge(int receivedBytes) {
-        long addedBytes =
-                (long) HandshakeLimit.JDK_HEAP_PER_BYTE * (receivedBytes - UNCHARGED_BYTES_MAX) - chargedBytes;
+        long addedBytes = (long) HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE * (receivedBytes - UNCHARGED_BYTES_MAX)
+                - chargedBytes;
         if (addedBytes <= 0) {
             return true;
         }
         chargedBytes += addedBytes;
         long usedBytes = USED_BYTES.addAndGet(addedBytes);
-        return usedBytes <= HEAP_BYTES_MAX && MeasuredHeap.allowsGrowth(usedBytes, addedBytes);
+        return usedBytes <= TOTAL_HEAP_BYTES_MAX && MeasuredHeap.allowsGrowth(usedBytes, addedBytes);
     }
 
     @Override
     public void release() {
         USED_BYTES.addAndGet(-chargedBytes);
         chargedBytes = 0;
-        if (isCounted) {
+        if (isInHandshakeCount) {
             HANDSHAKE_COUNT.decrementAndGet();
-            isCounted = false;
+            isInHandshakeCount = false;
         }
     }
 }

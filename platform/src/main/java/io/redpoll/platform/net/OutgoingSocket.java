@@ -24,14 +24,14 @@ import javax.net.ssl.SSLSocket;
 /// One thread reads at a time.
 public final class OutgoingSocket extends Socket {
     /// The heap is checked whenever the records grow by this much, because a check may collect garbage.
-    private static final int RECORD_STEP_BYTES = 2 << 10;
+    private static final int HEAP_CHECK_STEP_BYTES = 2 << 10;
 
-    private final OutgoingCharge charge = new OutgoingCharge();
+    private final OutgoingCharge handshakeCharge = new OutgoingCharge();
     private volatile boolean isInHandshake;
     private volatile boolean isEncrypted;
 
     /// Whether the JDK has returned data from the last record that it has read.
-    private boolean recordHasData;
+    private boolean lastRecordHasData;
 
     private long encryptedBytes;
 
@@ -53,12 +53,12 @@ public final class OutgoingSocket extends Socket {
     /// Keeps the kernel from enlarging the receive buffer to megabytes, which count towards a container's memory
     /// limit. Call it before connecting, if the server has only short replies to send.
     public void limitReceiveBuffer() throws IOException {
-        setReceiveBufferSize(SocketBuffers.SMALL_BYTES);
+        setReceiveBufferSize(SocketBuffers.SMALL_BUFFER_BYTES);
     }
 
     /// Like [#limitReceiveBuffer()], for short requests.
     public void limitSendBuffer() throws IOException {
-        setSendBufferSize(SocketBuffers.SMALL_BYTES);
+        setSendBufferSize(SocketBuffers.SMALL_BUFFER_BYTES);
     }
 
     /// The streams of the connected socket, without TLS.
@@ -76,12 +76,12 @@ public final class OutgoingSocket extends Socket {
             encrypted.setEnabledProtocols(configured.getEnabledProtocols());
             encrypted.setEnabledCipherSuites(configured.getEnabledCipherSuites());
             encrypted.startHandshake();
-            PostHandshakeLimit.requireHeap();
+            PostHandshakeLimit.requireFreeHeap();
             encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
             return new Streams(new Decrypted(encrypted.getInputStream()), encrypted.getOutputStream(), this);
         } finally {
             isInHandshake = false;
-            charge.release();
+            handshakeCharge.release();
         }
     }
 
@@ -118,7 +118,7 @@ public final class OutgoingSocket extends Socket {
         private final PlainHandshakeCheck plainHandshakeCheck = new PlainHandshakeCheck();
         private int handshakeBytes;
         private int recordBytes;
-        private int admittedRecordBytes = RECORD_STEP_BYTES;
+        private int heapCheckedRecordBytes = HEAP_CHECK_STEP_BYTES;
 
         Records(InputStream socketInput) {
             this.socketInput = socketInput;
@@ -138,7 +138,7 @@ public final class OutgoingSocket extends Socket {
         private int readHandshake(byte[] bytes, int offset, int length) throws IOException {
             int count = socketInput.read(bytes, offset, length);
             handshakeBytes += Math.max(count, 0);
-            HandshakeLimit.checkLimitAndCharge(handshakeBytes, OutgoingCharge.HANDSHAKE_BYTES_MAX, charge);
+            HandshakeLimit.checkLimitAndCharge(handshakeBytes, OutgoingCharge.HANDSHAKE_BYTES_MAX, handshakeCharge);
             plainHandshakeCheck.check(ByteBuffer.wrap(bytes, offset, Math.max(count, 0)));
             return count;
         }
@@ -146,9 +146,9 @@ public final class OutgoingSocket extends Socket {
         /// Counts a record when the JDK asks for the next one. By then it has returned all data of the record.
         private int readRecord(byte[] bytes, int offset, int length) throws IOException {
             if (missingBytes() == 0) {
-                postHandshakeLimit.addRecord(recordBytes, recordHasData);
+                postHandshakeLimit.addRecord(recordBytes, lastRecordHasData);
                 recordBytes = 0;
-                recordHasData = false;
+                lastRecordHasData = false;
             }
             int count = socketInput.read(bytes, offset, Math.min(length, missingBytes()));
             if (count > 0) {
@@ -158,20 +158,20 @@ public final class OutgoingSocket extends Socket {
                 recordBytes += count;
                 encryptedBytes += count;
                 if (recordBytes == HEADER_BYTES) {
-                    admitRecord(HEADER_BYTES + missingBytes());
+                    checkRecordSize(HEADER_BYTES + missingBytes());
                 }
             }
             return count;
         }
 
         /// The JDK enlarges two buffers as soon as it has the header, and keeps them.
-        private void admitRecord(int bytes) throws SSLException {
+        private void checkRecordSize(int bytes) throws SSLException {
             if (bytes > JdkSslHandler.RECORD_BYTES_MAX) {
                 throw new SSLException("a TLS record has more than " + JdkSslHandler.RECORD_BYTES_MAX + " bytes");
             }
-            if (bytes > admittedRecordBytes) {
-                admittedRecordBytes = bytes + RECORD_STEP_BYTES;
-                PostHandshakeLimit.requireHeap();
+            if (bytes > heapCheckedRecordBytes) {
+                heapCheckedRecordBytes = bytes + HEAP_CHECK_STEP_BYTES;
+                PostHandshakeLimit.requireFreeHeap();
             }
         }
 
@@ -198,7 +198,7 @@ public final class OutgoingSocket extends Socket {
         @Override
         public int read(byte[] bytes, int offset, int length) throws IOException {
             int count = decryptedInput.read(bytes, offset, length);
-            recordHasData |= count > 0;
+            lastRecordHasData |= count > 0;
             return count;
         }
 

@@ -15,7 +15,7 @@ final class PlainHandshakeCheck {
 
     private final IndefiniteLengths indefiniteLengths = new IndefiniteLengths();
     private final HelloCheck helloCheck = new HelloCheck();
-    private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+    private final ByteBuffer recordHeader = ByteBuffer.allocate(HEADER_BYTES);
     private int recordBytesLeft;
 
     /// Checks the next bytes of the connection, and consumes them.
@@ -27,14 +27,14 @@ final class PlainHandshakeCheck {
                 continue;
             }
             recordBytesLeft--;
-            if (header.get(0) == HANDSHAKE_RECORD_TYPE) {
+            if (recordHeader.get(0) == HANDSHAKE_RECORD_TYPE) {
                 checkMessageByte(next);
             }
         }
     }
 
     private void checkMessageByte(byte next) throws SSLHandshakeException {
-        if (indefiniteLengths.isExceededWith(next)) {
+        if (indefiniteLengths.addAndCheckIfTooMany(next)) {
             throw new SSLHandshakeException("the handshake has names that are not DER");
         }
         helloCheck.checkNextByte(next);
@@ -42,11 +42,11 @@ final class PlainHandshakeCheck {
 
     private void addToHeader(byte next) throws SSLHandshakeException {
         // TLS libraries accept a ClientHello in that format, after which no check would find the start of a record.
-        if (header.position() == 0 && next < 0) {
+        if (recordHeader.position() == 0 && next < 0) {
             throw new SSLHandshakeException("the handshake has a record of SSL 2");
         }
-        if (!header.put(next).hasRemaining()) {
-            recordBytesLeft = header.clear().getChar(LENGTH_OFFSET);
+        if (!recordHeader.put(next).hasRemaining()) {
+            recordBytesLeft = recordHeader.clear().getChar(LENGTH_OFFSET);
         }
     }
 }

@@ -16,10 +16,10 @@ final class PostHandshakeLimit {
 
     /// The limit grows by one byte for this much traffic. A real peer changes its keys after 2^24 records at the
     /// earliest (RFC 8446, section 5.5). These have at least 368 MiB, and the request has 27 to 43 bytes.
-    static final int TRAFFIC_PER_EXTRA_BYTE = 8 << 20;
+    static final int TRAFFIC_BYTES_PER_ALLOWED_BYTE = 8 << 20;
 
     /// More than a record with nothing but a Finished.
-    private static final int FINISHED_BYTES_MAX = 256;
+    private static final int FINISHED_RECORD_BYTES_MAX = 256;
 
     private final int bytesMax;
     private long trafficBytes;
@@ -43,24 +43,24 @@ final class PostHandshakeLimit {
             return;
         }
         bytesWithoutData += bytes;
-        long excessBytes = bytesWithoutData - trafficBytes / TRAFFIC_PER_EXTRA_BYTE;
+        long excessBytes = bytesWithoutData - trafficBytes / TRAFFIC_BYTES_PER_ALLOWED_BYTE;
         if (excessBytes > bytesMax) {
             throw new SSLException("the TLS messages after the handshake exceed " + bytesMax + " bytes");
         }
-        requireHeap();
+        requireFreeHeap();
     }
 
     /// Checks the last record of the handshake, because the JDK accepts further messages behind its Finished.
     ///
     /// @throws SSLException if the connection must be closed
     static void checkLastHandshakeRecord(int bytes) throws SSLException {
-        if (bytes > FINISHED_BYTES_MAX) {
-            requireHeap();
+        if (bytes > FINISHED_RECORD_BYTES_MAX) {
+            requireFreeHeap();
         }
     }
 
     /// Throws if the heap is so full that no further connection may keep such messages.
-    static void requireHeap() throws SSLException {
+    static void requireFreeHeap() throws SSLException {
         if (!OutgoingCharge.hasHeapForHandshake()) {
             throw new SSLException("no memory for TLS messages after the handshake");
         }

@@ -12,15 +12,15 @@ import java.nio.ByteOrder;
 /// Safe for any thread.
 public final class SocketBuffers {
     /// A fixed size for a buffer that carries only short messages. The kernel may otherwise enlarge it to megabytes.
-    public static final int SMALL_BYTES = 16 << 10;
+    public static final int SMALL_BUFFER_BYTES = 16 << 10;
 
     /// The numbers are Linux's SOL_SOCKET and SO_MEMINFO. The value is an array of 32-bit counters: see sock_diag(7).
     private static final RawUnixChannelOption SO_MEMINFO =
             new RawUnixChannelOption("SO_MEMINFO", 1, 55, 6 * Integer.BYTES);
 
-    private static final int RECEIVED_OFFSET = 0;
-    private static final int IN_TRANSIT_OFFSET = 2 * Integer.BYTES;
-    private static final int UNSENT_OFFSET = 5 * Integer.BYTES;
+    private static final int MEMINFO_RECEIVED_OFFSET = 0;
+    private static final int MEMINFO_IN_TRANSIT_OFFSET = 2 * Integer.BYTES;
+    private static final int MEMINFO_UNSENT_OFFSET = 5 * Integer.BYTES;
 
     private SocketBuffers() {}
 
@@ -32,7 +32,7 @@ public final class SocketBuffers {
                 return 0;
             }
             counters.clear().order(ByteOrder.nativeOrder());
-            return (long) counters.getInt(RECEIVED_OFFSET) + counters.getInt(UNSENT_OFFSET);
+            return (long) counters.getInt(MEMINFO_RECEIVED_OFFSET) + counters.getInt(MEMINFO_UNSENT_OFFSET);
         } catch (ChannelException closed) {
             return 0;
         }
@@ -43,7 +43,7 @@ public final class SocketBuffers {
         var counters = ByteBuffer.allocate(SO_MEMINFO.length()).order(ByteOrder.nativeOrder());
         try {
             unix.getRawOpt(SO_MEMINFO.level(), SO_MEMINFO.optname(), counters);
-            return counters.getInt(IN_TRANSIT_OFFSET);
+            return counters.getInt(MEMINFO_IN_TRANSIT_OFFSET);
         } catch (IOException unsupported) {
             return 0;
         }

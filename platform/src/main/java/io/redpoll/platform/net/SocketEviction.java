@@ -33,16 +33,16 @@ public final class SocketEviction {
     /// Limits the replies that the kernel keeps for a peer that is not trusted.
     private static final int UNTRUSTED_SEND_BUFFER_BYTES = 16 << 10;
 
-    private static final long PERIOD_MS_MIN = 10;
-    private static final long PERIOD_MS_MAX = 100;
+    private static final long CHECK_PERIOD_MS_MIN = 10;
+    private static final long CHECK_PERIOD_MS_MAX = 100;
 
     /// How fast clients on the same machine can fill socket buffers.
-    private static final long FILLED_BYTES_PER_MS = 4 << 20;
+    private static final long FILL_RATE_BYTES_PER_MS = 4 << 20;
 
     /// Linux's default limit for a send buffer.
-    private static final long SOCKET_BYTES_MAX = 4 << 20;
+    private static final long SEND_BUFFER_BYTES_MAX = 4 << 20;
 
-    private static final Set<EpollSocketChannel> SOCKETS = ConcurrentHashMap.newKeySet();
+    private static final Set<EpollSocketChannel> WATCHED_SOCKETS = ConcurrentHashMap.newKeySet();
     private static final AtomicBoolean IS_STARTED = new AtomicBoolean();
 
     private record Holder(EpollSocketChannel socket, long bytes) {}
@@ -55,10 +55,10 @@ public final class SocketEviction {
         if (!MemoryCeiling.COUNTS_SOCKETS || !(socket instanceof EpollSocketChannel tcp)) {
             return;
         }
-        SOCKETS.add(tcp);
-        socket.closeFuture().addListener(_ -> SOCKETS.remove(tcp));
+        WATCHED_SOCKETS.add(tcp);
+        socket.closeFuture().addListener(_ -> WATCHED_SOCKETS.remove(tcp));
         if (!IS_STARTED.getAndSet(true)) {
-            Thread.ofPlatform().name("socket-eviction").daemon().start(SocketEviction::run);
+            Thread.ofPlatform().name("socket-eviction").daemon().start(SocketEviction::runEvictionLoop);
         }
     }
 
@@ -68,13 +68,13 @@ public final class SocketEviction {
         watch(socket);
     }
 
-    private static void run() {
+    private static void runEvictionLoop() {
         try {
             while (true) {
                 long roomBytes = MemoryCeiling.PROCESS.roomBytes();
-                boolean canFill = SOCKETS.size() * SOCKET_BYTES_MAX >= roomBytes;
-                long fillMs = canFill ? roomBytes / FILLED_BYTES_PER_MS : PERIOD_MS_MAX;
-                Thread.sleep(Math.clamp(fillMs, PERIOD_MS_MIN, PERIOD_MS_MAX));
+                boolean canFill = WATCHED_SOCKETS.size() * SEND_BUFFER_BYTES_MAX >= roomBytes;
+                long fillMs = canFill ? roomBytes / FILL_RATE_BYTES_PER_MS : CHECK_PERIOD_MS_MAX;
+                Thread.sleep(Math.clamp(fillMs, CHECK_PERIOD_MS_MIN, CHECK_PERIOD_MS_MAX));
                 evictIfNeeded();
             }
         } catch (InterruptedException ending) {
@@ -108,7 +108,7 @@ public final class SocketEviction {
     private static synchronized void evictClientsAndPeers() {
         var clients = new ArrayList<Holder>();
         var peers = new ArrayList<Holder>();
-        for (var socket : SOCKETS) {
+        for (var socket : WATCHED_SOCKETS) {
             long bytes = isEvicted(socket) ? 0 : SocketBuffers.usedBytes(socket);
             if (bytes > 0) {
                 (socket.hasAttr(TRUSTED) ? peers : clients).add(new Holder(socket, bytes));

@@ -22,18 +22,18 @@ public final class TcpSocketBudget {
     public static final TcpSocketBudget PROCESS = new TcpSocketBudget();
 
     /// Without its buffers. On Linux 7.3, an orphan takes 2.5 KB, and an open socket about 1.5 KB more.
-    private static final int SOCKET_BYTES = 4 << 10;
+    private static final int SOCKET_OVERHEAD_BYTES = 4 << 10;
 
     /// They fit into the hundredth of the limit that the ceiling leaves free.
-    private static final long ORPHANS_MAX = MemoryCeiling.LIMIT_BYTES / 64 / SOCKET_BYTES;
+    private static final long ORPHANS_MAX = MemoryCeiling.LIMIT_BYTES / 64 / SOCKET_OVERHEAD_BYTES;
 
     private static final long BUFFER_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 8;
 
     /// The orphans are counted once for this many sockets that are accepted or closed.
-    private static final int SOCKETS_PER_ORPHAN_COUNT = 32;
+    private static final int CALLS_BETWEEN_ORPHAN_CHECKS = 32;
 
     /// Each change takes a system call for every open socket.
-    private static final long RESETTING_NS_MIN = TimeUnit.SECONDS.toNanos(1);
+    private static final long RESET_ON_CLOSE_NS_MIN = TimeUnit.SECONDS.toNanos(1);
 
     private static final int NO_LINGER = -1;
 
@@ -44,7 +44,7 @@ public final class TcpSocketBudget {
     private final Set<Channel> openSockets = new HashSet<>();
 
     @GuardedBy("this")
-    private int callsUntilOrphanCount;
+    private int callsUntilOrphanCheck;
 
     @GuardedBy("this")
     private boolean isResetOnClose;
@@ -77,7 +77,7 @@ public final class TcpSocketBudget {
 
     private synchronized void add(Channel socket) {
         openSockets.add(socket);
-        MemoryCeiling.addKernelBytes(SOCKET_BYTES);
+        MemoryCeiling.addKernelBytes(SOCKET_OVERHEAD_BYTES);
         if (updateResetOnClose()) {
             resetOnClose(socket);
         }
@@ -85,7 +85,7 @@ public final class TcpSocketBudget {
 
     private synchronized void remove(Channel socket) {
         openSockets.remove(socket);
-        MemoryCeiling.addKernelBytes(-SOCKET_BYTES);
+        MemoryCeiling.addKernelBytes(-SOCKET_OVERHEAD_BYTES);
         updateResetOnClose();
     }
 
@@ -97,7 +97,7 @@ public final class TcpSocketBudget {
         }
         boolean mustReset =
                 MemoryCeiling.isFilledBySockets() || MemoryCeiling.socketBytes() > BUFFER_BYTES_MAX || hasManyOrphans();
-        resetOnCloseUntilNs = nowNs + RESETTING_NS_MIN;
+        resetOnCloseUntilNs = nowNs + RESET_ON_CLOSE_NS_MIN;
         if (mustReset != isResetOnClose) {
             isResetOnClose = mustReset;
             openSockets.forEach(
@@ -109,11 +109,11 @@ public final class TcpSocketBudget {
     /// Linux does not count orphans by process. Both counters are upper bounds for ours.
     @GuardedBy("this")
     private boolean hasManyOrphans() {
-        if (!isResetOnClose && --callsUntilOrphanCount >= 0) {
+        if (!isResetOnClose && --callsUntilOrphanCheck >= 0) {
             return false;
         }
-        callsUntilOrphanCount = SOCKETS_PER_ORPHAN_COUNT;
-        return Math.min(socketCounts.orphans(), socketCounts.inUse() - openSockets.size()) > ORPHANS_MAX;
+        callsUntilOrphanCheck = CALLS_BETWEEN_ORPHAN_CHECKS;
+        return Math.min(socketCounts.orphanCount(), socketCounts.inUseCount() - openSockets.size()) > ORPHANS_MAX;
     }
 
     private static void setLinger(Channel socket, int seconds) {

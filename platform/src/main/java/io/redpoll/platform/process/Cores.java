@@ -3,33 +3,33 @@ package io.redpoll.platform.process;
 /// How many threads of one kind the process starts. A small container on a large machine may use all cores, but has no
 /// memory for the buffers and the scratch space of so many threads.
 public final class Cores {
-    private static final long BYTES_PER_CORE = 128 << 20;
+    private static final long MEMORY_BYTES_PER_CORE = 128 << 20;
 
     /// Each event loop keeps up to 2 MB of the heap that is not charged.
-    private static final int THREADS_MAX_FOR_HEAP =
+    private static final int HEAP_LIMITED_THREADS_MAX =
             Math.clamp(Runtime.getRuntime().maxMemory() / (8 << 20), 1, Integer.MAX_VALUE);
 
     /// The cores that the process may use, but at most one for each 128 MiB of its memory limit and 8 MB of its heap.
-    public static final int USABLE =
-            limitByMemory(Math.min(Runtime.getRuntime().availableProcessors(), THREADS_MAX_FOR_HEAP));
+    public static final int USABLE_COUNT =
+            limitByMemory(Math.min(Runtime.getRuntime().availableProcessors(), HEAP_LIMITED_THREADS_MAX));
 
     /// The most event loops that the memory limit and the heap can hold.
     public static final int EVENT_LOOPS_MAX = MemoryCeiling.LIMIT_BYTES == 0
-            ? THREADS_MAX_FOR_HEAP
-            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (BYTES_PER_CORE / 2), 1, THREADS_MAX_FOR_HEAP);
+            ? HEAP_LIMITED_THREADS_MAX
+            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (MEMORY_BYTES_PER_CORE / 2), 1, HEAP_LIMITED_THREADS_MAX);
 
     private Cores() {}
 
-    /// Sizes the pools of event loops and carrier threads for the [#USABLE] cores, unless an option of the JVM
-    /// does. Must be called before the first use of Netty and of virtual threads.
+    /// Sizes the pools of event loops and carrier threads for the [#USABLE_COUNT] cores, unless an option of the
+    /// JVM does. Must be called before the first use of Netty and of virtual threads.
     public static void limitThreadPools() {
         var options = System.getProperties();
-        options.putIfAbsent("io.netty.availableProcessors", Integer.toString(USABLE));
-        options.putIfAbsent("jdk.virtualThreadScheduler.parallelism", Integer.toString(Math.max(2, USABLE)));
+        options.putIfAbsent("io.netty.availableProcessors", Integer.toString(USABLE_COUNT));
+        options.putIfAbsent("jdk.virtualThreadScheduler.parallelism", Integer.toString(Math.max(2, USABLE_COUNT)));
     }
 
     private static int limitByMemory(int availableCores) {
         long limitBytes = MemoryCeiling.LIMIT_BYTES;
-        return limitBytes == 0 ? availableCores : Math.clamp(limitBytes / BYTES_PER_CORE, 1, availableCores);
+        return limitBytes == 0 ? availableCores : Math.clamp(limitBytes / MEMORY_BYTES_PER_CORE, 1, availableCores);
     }
 }

@@ -16,7 +16,7 @@ import java.util.List;
 /// process, so that it can show why the start failed.
 public final class Daemon {
     /// The environment variable that identifies the second process.
-    private static final String CHILD_VARIABLE = "REDPOLL_DAEMON";
+    private static final String CHILD_MARKER_ENV_VAR = "REDPOLL_DAEMON";
 
     private static final String READY_LINE = "\u0000serves";
 
@@ -24,7 +24,7 @@ public final class Daemon {
 
     /// Whether this is the second process.
     public static boolean isBackgroundProcess() {
-        return System.getenv(CHILD_VARIABLE) != null;
+        return System.getenv(CHILD_MARKER_ENV_VAR) != null;
     }
 
     /// Starts the second process, and waits until it is ready or has ended.
@@ -32,8 +32,8 @@ public final class Daemon {
     /// @param standardInput the standard input of the server
     /// @return the exit code for the first process
     public static int startInBackground(byte[] standardInput) throws IOException {
-        var builder = new ProcessBuilder(command()).redirectErrorStream(true);
-        builder.environment().put(CHILD_VARIABLE, "yes");
+        var builder = new ProcessBuilder(childCommandLine()).redirectErrorStream(true);
+        builder.environment().put(CHILD_MARKER_ENV_VAR, "yes");
         var server = builder.start();
         try (var in = server.getOutputStream()) {
             in.write(standardInput);
@@ -57,7 +57,7 @@ public final class Daemon {
     }
 
     /// The command of this process. It starts a new session, so that Ctrl-C in the terminal does not stop the server.
-    private static List<String> command() throws IOException {
+    private static List<String> childCommandLine() throws IOException {
         var command = new ArrayList<String>();
         var setsid = Path.of("/usr/bin/setsid");
         if (Files.isExecutable(setsid)) {

@@ -25,7 +25,7 @@ public final class ForcedReservation implements AutoCloseable {
             ceiling.reserveForced(bytes - reservedBytes);
             reservedBytes = bytes;
         }
-        for (; ceiling.isOverbookedByClients(); waitedMs++) {
+        for (; ceiling.isOvercommittedByClients(); waitedMs++) {
             if (waitedMs == WAIT_MS_MAX) {
                 return;
             }

@@ -26,21 +26,21 @@ public enum HeapBudget {
     PEERS(10);
 
     /// The heap that no owner gets: for the program's own objects, small temporary ones, and garbage.
-    private static final long RESERVED_BYTES_MIN = 24L << 20;
+    private static final long UNBUDGETED_BYTES_MIN = 24L << 20;
 
     static {
-        assert Arrays.stream(values()).mapToInt(owner -> owner.percent).sum() == 100;
+        assert Arrays.stream(values()).mapToInt(owner -> owner.sharePercent).sum() == 100;
     }
 
-    private final int percent;
+    private final int sharePercent;
     private final long bytesMax;
     private final AtomicLong usedBytes = new AtomicLong();
 
-    HeapBudget(int percent) {
+    HeapBudget(int sharePercent) {
         long heap = Runtime.getRuntime().maxMemory();
-        long reserved = Math.min(heap / 2, Math.max(RESERVED_BYTES_MIN, heap / 8));
-        this.percent = percent;
-        this.bytesMax = (heap - reserved) / 100 * percent;
+        long reserved = Math.min(heap / 2, Math.max(UNBUDGETED_BYTES_MIN, heap / 8));
+        this.sharePercent = sharePercent;
+        this.bytesMax = (heap - reserved) / 100 * sharePercent;
     }
 
     /// Opens an account that may use the whole share.

@@ -10,11 +10,11 @@ import java.util.function.LongSupplier;
 /// It collects sooner if the process has no room below its [MemoryCeiling] for that garbage.
 public final class HeapCleaner {
     /// A full collection pauses the process, so there is at most one in this time, unless memory is short.
-    private static final long PERIOD_MS = 60_000;
+    private static final long GC_PERIOD_MS = 60_000;
 
     // How often the heap is checked in a container, and while that has no room for all of it.
-    private static final long CONTAINER_PERIOD_MS = 500;
-    private static final long LOW_MEMORY_PERIOD_MS = 20;
+    private static final long CONTAINER_GC_PERIOD_MS = 500;
+    private static final long LOW_MEMORY_GC_PERIOD_MS = 20;
 
     /// How far the heap may grow beyond twice its live objects.
     static final long SLACK_BYTES = 48L << 20;
@@ -35,13 +35,13 @@ public final class HeapCleaner {
     /// Watches the heap of this process on a thread of its own, until the process ends.
     public static void start() {
         var cleaner = new HeapCleaner(MeasuredHeap::usedBytes, System::gc);
-        Thread.ofPlatform().name("heap-cleaner").daemon().start(cleaner::run);
+        Thread.ofPlatform().name("heap-cleaner").daemon().start(cleaner::runGcLoop);
     }
 
-    private void run() {
+    private void runGcLoop() {
         try {
             while (true) {
-                long dueAtNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(PERIOD_MS);
+                long dueAtNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(GC_PERIOD_MS);
                 while (System.nanoTime() - dueAtNs < 0) {
                     collectIfLowMemoryThenWait();
                 }
@@ -57,9 +57,9 @@ public final class HeapCleaner {
         if (isShort) {
             collectIfAbove(MeasuredHeap.usedBytesMax());
         }
-        Thread.sleep(MemoryCeiling.LIMIT_BYTES == 0 ? PERIOD_MS : LOW_MEMORY_PERIOD_MS);
+        Thread.sleep(MemoryCeiling.LIMIT_BYTES == 0 ? GC_PERIOD_MS : LOW_MEMORY_GC_PERIOD_MS);
         if (!isShort) {
-            MemoryCeiling.PROCESS.awaitHeapDeficit(CONTAINER_PERIOD_MS);
+            MemoryCeiling.PROCESS.awaitHeapDeficit(CONTAINER_GC_PERIOD_MS);
         }
     }
 

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 /// same effect by opening its log for each line. If no new file can be created, lines are still written to the old one.
 public final class LogFile extends OutputStream {
     private final Path path;
-    private OutputStream file;
-    private @Nullable Object openFileKey;
+    private OutputStream output;
+    private @Nullable Object currentFileKey;
 
     /// @throws IOException if the file can neither be opened nor created
     public LogFile(Path path) throws IOException {
         this.path = path;
-        this.file = open(path);
-        this.openFileKey = fileKeyOf(path);
+        this.output = open(path);
+        this.currentFileKey = fileKeyOf(path);
     }
 
     private static OutputStream open(Path path) throws IOException {
@@ -45,10 +45,10 @@ public final class LogFile extends OutputStream {
 
     @Override
     public synchronized void write(byte[] bytes, int offset, int length) throws IOException {
-        if (!Objects.equals(openFileKey, fileKeyOf(path))) {
+        if (!Objects.equals(currentFileKey, fileKeyOf(path))) {
             reopen();
         }
-        file.write(bytes, offset, length);
+        output.write(bytes, offset, length);
     }
 
     private void reopen() throws IOException {
@@ -58,13 +58,13 @@ public final class LogFile extends OutputStream {
         } catch (IOException notNow) {
             return;
         }
-        file.close();
-        file = next;
-        openFileKey = fileKeyOf(path);
+        output.close();
+        output = next;
+        currentFileKey = fileKeyOf(path);
     }
 
     @Override
     public synchronized void close() throws IOException {
-        file.close();
+        output.close();
     }
 }

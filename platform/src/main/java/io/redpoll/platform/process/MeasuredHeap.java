@@ -17,7 +17,7 @@ public final class MeasuredHeap {
     private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(16L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
 
     /// Above this, even small charges are refused. Only memory that nobody is charged for fills the heap that far.
-    private static final long EXHAUSTED_BYTES = USED_BYTES_MAX + (HEAP_BYTES - USED_BYTES_MAX) / 3;
+    private static final long EXHAUSTION_THRESHOLD_BYTES = USED_BYTES_MAX + (HEAP_BYTES - USED_BYTES_MAX) / 3;
 
     /// The margin above the ceiling can take this much of the heap.
     private static final long TOLERATED_DEFICIT_BYTES = 16 << 20;
@@ -29,14 +29,14 @@ public final class MeasuredHeap {
     private static final int CHECK_STEP_BYTES = 256 << 10;
 
     /// If a garbage collection leaves less room for temporary memory, the next one would follow at once.
-    private static final long FREED_BYTES_MIN = 2 << 20;
+    private static final long ROOM_AFTER_GC_BYTES_MIN = 2 << 20;
 
     /// After a refusal, owners cause no further garbage collection for this long.
     private static final long GC_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
-    private static final PausingCheck STEP_CHECK = new PausingCheck();
+    private static final PausingCheck GROWTH_STEP_CHECK = new PausingCheck();
     private static final PausingCheck SAMPLED_CHECK = new PausingCheck();
-    private static final PausingCheck POLL_CHECK = new PausingCheck();
+    private static final PausingCheck EXHAUSTION_POLL_CHECK = new PausingCheck();
 
     private static volatile boolean isExhausted;
 
@@ -47,11 +47,11 @@ public final class MeasuredHeap {
     /// @param ownerBytes all that the owner has charged, including `newBytes`
     public static boolean allowsGrowth(long ownerBytes, long newBytes) {
         if (ownerBytes / CHECK_STEP_BYTES > (ownerBytes - newBytes) / CHECK_STEP_BYTES) {
-            return STEP_CHECK.tryShrinkUsageTo(usedBytesMaxForClients() - newBytes);
+            return GROWTH_STEP_CHECK.tryShrinkUsageTo(usedBytesMaxForClients() - newBytes);
         }
         // Charges that are released again never reach a step, but what they leave behind adds up. So they are sampled.
         if (isExhausted || ThreadLocalRandom.current().nextInt(CHECK_STEP_BYTES) < newBytes) {
-            isExhausted = !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTED_BYTES);
+            isExhausted = !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTION_THRESHOLD_BYTES);
         }
         return !isExhausted;
     }
@@ -59,31 +59,32 @@ public final class MeasuredHeap {
     /// Whether memory that nobody is charged for has nearly filled the heap. After true, it returns false for a
     /// while, so that the caller's reaction can take effect.
     public static boolean pollExhaustion() {
-        return !POLL_CHECK.isPaused() && !POLL_CHECK.tryShrinkUsageTo(EXHAUSTED_BYTES);
+        return !EXHAUSTION_POLL_CHECK.isBackingOff()
+                && !EXHAUSTION_POLL_CHECK.tryShrinkUsageTo(EXHAUSTION_THRESHOLD_BYTES);
     }
 
     /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
-    public static boolean hasRoomForTemporary(long newBytes) {
+    public static boolean hasRoomForTemporaryBytes(long newBytes) {
         long fittingBytes = HEAP_BYTES + TOLERATED_DEFICIT_BYTES - MemoryCeiling.heapDeficitBytes();
-        long bytesMax = Math.min(exhaustedBytesWithGrants(HeapGrant.totalBytes()), fittingBytes) - newBytes;
-        return usedBytes() <= bytesMax || SAMPLED_CHECK.tryShrinkUsageTo(bytesMax - FREED_BYTES_MIN);
+        long bytesMax = Math.min(exhaustionThresholdWithGrants(HeapGrant.totalBytes()), fittingBytes) - newBytes;
+        return usedBytes() <= bytesMax || SAMPLED_CHECK.tryShrinkUsageTo(bytesMax - ROOM_AFTER_GC_BYTES_MIN);
     }
 
     /// Whether this many more bytes would nearly fill the heap. Only memory that nobody is charged for leads to that.
-    public static boolean isExhaustedBy(long newBytes) {
-        return !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTED_BYTES - newBytes);
+    public static boolean wouldBeExhaustedBy(long newBytes) {
+        return !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTION_THRESHOLD_BYTES - newBytes);
     }
 
     /// Repeats a refusal for a while, instead of causing another garbage collection.
     private static final class PausingCheck {
         private volatile long refusedAtNs = System.nanoTime() - GC_BACKOFF_NS;
 
-        boolean isPaused() {
+        boolean isBackingOff() {
             return System.nanoTime() - refusedAtNs < GC_BACKOFF_NS;
         }
 
         boolean tryShrinkUsageTo(long bytes) {
-            if (isPaused()) {
+            if (isBackingOff()) {
                 return usedBytes() <= bytes;
             }
             boolean fits = MeasuredHeap.tryShrinkUsageTo(bytes);
@@ -113,13 +114,13 @@ public final class MeasuredHeap {
     }
 
     private static long usedBytesMaxWithGrants(long grantedBytes) {
-        return Math.min(usedBytesMax(), exhaustedBytesWithGrants(grantedBytes));
+        return Math.min(usedBytesMax(), exhaustionThresholdWithGrants(grantedBytes));
     }
 
     /// Leaves room for memory that running scripts were granted, and may allocate without another check. A table
     /// of booleans takes only a fifth of its charge, until it gets numbers.
-    private static long exhaustedBytesWithGrants(long grantedBytes) {
-        return EXHAUSTED_BYTES - grantedBytes / 5 * 4;
+    private static long exhaustionThresholdWithGrants(long grantedBytes) {
+        return EXHAUSTION_THRESHOLD_BYTES - grantedBytes / 5 * 4;
     }
 
     /// The collector keeps two fifths of the heap free, and garbage makes them resident.

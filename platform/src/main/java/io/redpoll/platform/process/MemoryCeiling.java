@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 /// once [reserves][#tryReserve(long)] it first. Without a limit, all methods return at once. Safe for any thread.
 public final class MemoryCeiling {
     /// How far above the ceiling small allocations may go, such as those of writes that usually free memory.
-    private static final long EXCESS_BYTES_MAX = 8 << 20;
+    private static final long OVERSHOOT_BYTES_MAX = 8 << 20;
 
     /// The limit of the container or the systemd unit, as bin/launch found it; 0 if there is none.
     public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
@@ -48,7 +48,7 @@ public final class MemoryCeiling {
     private static final int RESERVED_BYTES_PER_SPARE_BYTE = 7;
 
     /// More than a core can fill.
-    private static final int FILLED_BYTES_PER_NS = 4;
+    private static final int FILL_RATE_BYTES_PER_NS = 4;
 
     private static final long MEASURE_INTERVAL_NS_MIN = TimeUnit.MICROSECONDS.toNanos(500);
     private static final long MEASURE_INTERVAL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
@@ -60,14 +60,14 @@ public final class MemoryCeiling {
     private final Semaphore heapShortageSignal = new Semaphore(0);
     private LongSupplier limitBytes;
     private long promisedBytes;
-    private long leastBytesSinceTrim;
+    private long lowestUsedBytesSinceTrim;
     private volatile long ceilingBytes;
     private volatile long roomBytes;
     private volatile long nextMeasurementAtNs;
     private final AtomicLong reservedBytes = new AtomicLong();
 
     /// The part of [#reservedBytes] that belongs to [ForcedReservation]s.
-    private final AtomicLong forcedBytes = new AtomicLong();
+    private final AtomicLong forcedReservationBytes = new AtomicLong();
 
     /// The part of the heap that was not resident when the reservations were made, and on which they may rely.
     private volatile long reservedHeapBytes;
@@ -124,7 +124,7 @@ public final class MemoryCeiling {
     }
 
     /// Whether this much more memory would take the process within [#EMERGENCY_MARGIN_BYTES] of [#LIMIT_BYTES].
-    public static boolean isAtLimitWith(long moreBytes) {
+    public static boolean isNearLimitWith(long moreBytes) {
         return isAboveLimitWith(moreBytes + EMERGENCY_MARGIN_BYTES);
     }
 
@@ -136,7 +136,7 @@ public final class MemoryCeiling {
         long roomBytes = PROCESS.roomBytes();
         long lentBytes = COMMITTED_MEMORY.uncountedHeapBytes();
         // Reservations may be filled already. So they keep the heap from growing, but do not make it shrink.
-        long takenBytes = Math.min(PROCESS.reservedHeapBytes, lentBytes - PROCESS.unreservedBytes());
+        long takenBytes = Math.min(PROCESS.reservedHeapBytes, lentBytes - PROCESS.unreservedRoomBytes());
         return Math.max(0, Math.max(lentBytes - roomBytes, takenBytes));
     }
 
@@ -167,7 +167,7 @@ public final class MemoryCeiling {
     }
 
     /// Like [#roomBytes()], without the reservations. One that is being filled counts twice.
-    public long unreservedBytes() {
+    public long unreservedRoomBytes() {
         return ceilingBytes == 0 ? UNLIMITED_ROOM_BYTES : roomBytes() - withSafetyMargin(reservedBytes.get());
     }
 
@@ -175,7 +175,7 @@ public final class MemoryCeiling {
     /// but not below 0, because they may be filled already.
     public long availableBytes() {
         long room = roomBytes();
-        return room <= 0 ? room : Math.max(0, unreservedBytes());
+        return room <= 0 ? room : Math.max(0, unreservedRoomBytes());
     }
 
     public boolean hasRoom(long moreBytes) {
@@ -184,12 +184,12 @@ public final class MemoryCeiling {
 
     /// Whether the process is so far above its ceiling that even small allocations must be refused.
     public boolean isExhausted() {
-        return !hasRoom(-EXCESS_BYTES_MAX);
+        return !hasRoom(-OVERSHOOT_BYTES_MAX);
     }
 
     /// Whether the process may [be exhausted][#isExhausted()] when its reservations are filled.
-    public boolean isOverbooked() {
-        return reservedBytes.get() > 0 && unreservedBytes() < -EXCESS_BYTES_MAX;
+    public boolean isOvercommitted() {
+        return reservedBytes.get() > 0 && unreservedRoomBytes() < -OVERSHOOT_BYTES_MAX;
     }
 
     /// Whether so little is left that new writes should wait. The rest is for those that have begun.
@@ -226,15 +226,15 @@ public final class MemoryCeiling {
 
     void reserveForced(long moreBytes) {
         reserve(moreBytes);
-        forcedBytes.addAndGet(moreBytes);
+        forcedReservationBytes.addAndGet(moreBytes);
     }
 
-    boolean isOverbookedByClients() {
-        return isOverbooked() && reservedBytes.get() > forcedBytes.get();
+    boolean isOvercommittedByClients() {
+        return isOvercommitted() && reservedBytes.get() > forcedReservationBytes.get();
     }
 
     void releaseForced(long reserved) {
-        forcedBytes.addAndGet(-reserved);
+        forcedReservationBytes.addAndGet(-reserved);
         release(reserved);
     }
 
@@ -261,7 +261,7 @@ public final class MemoryCeiling {
         roomBytes = room;
         ceilingBytes = ceiling;
         long unreserved = room - withSafetyMargin(reservedBytes.get());
-        long fillNs = unreserved / FILLED_BYTES_PER_NS / cores;
+        long fillNs = unreserved / FILL_RATE_BYTES_PER_NS / cores;
         nextMeasurementAtNs = clock.nowNs() + Math.clamp(fillNs, MEASURE_INTERVAL_NS_MIN, MEASURE_INTERVAL_NS_MAX);
         if (unreserved < COMMITTED_MEMORY.uncountedHeapBytes() && heapShortageSignal.availablePermits() == 0) {
             heapShortageSignal.release();
@@ -271,11 +271,11 @@ public final class MemoryCeiling {
 
     private long trimAndMeasureUsedBytes(long ceiling) {
         long used = usedBytes.getAsLong();
-        leastBytesSinceTrim = Math.min(leastBytesSinceTrim, used);
-        if (used <= ceiling || used < leastBytesSinceTrim + TRIM_STEP_BYTES) {
+        lowestUsedBytesSinceTrim = Math.min(lowestUsedBytesSinceTrim, used);
+        if (used <= ceiling || used < lowestUsedBytesSinceTrim + TRIM_STEP_BYTES) {
             return used;
         }
-        leastBytesSinceTrim = trimNativeHeap.getAsBoolean() ? usedBytes.getAsLong() : used;
-        return leastBytesSinceTrim;
+        lowestUsedBytesSinceTrim = trimNativeHeap.getAsBoolean() ? usedBytes.getAsLong() : used;
+        return lowestUsedBytesSinceTrim;
     }
 }

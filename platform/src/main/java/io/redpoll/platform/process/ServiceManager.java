@@ -27,7 +27,7 @@ public final class ServiceManager {
     /// During startup and shutdown, each report extends systemd's timeout by this time.
     private static final long TIMEOUT_EXTENSION_US = TimeUnit.SECONDS.toMicros(60);
 
-    private static final long SEND_SECONDS_MAX = 1;
+    private static final long SEND_TIMEOUT_SECONDS = 1;
 
     private final Map<String, String> environment;
     private final @Nullable DomainSocketAddress notifySocket;
@@ -94,7 +94,7 @@ public final class ServiceManager {
         reportProgress(progress.get());
         reporting.scheduleAtFixedRate(
                 () -> reportProgress(progress.get()), REPORT_PERIOD_SECONDS, REPORT_PERIOD_SECONDS, TimeUnit.SECONDS);
-        long watchdogUs = watchdogUs();
+        long watchdogUs = watchdogTimeoutUs();
         if (watchdogUs > 0) {
             reporting.scheduleAtFixedRate(
                     () -> {
@@ -115,7 +115,7 @@ public final class ServiceManager {
     }
 
     /// 0 if there is no watchdog, or if it is meant for another process.
-    private long watchdogUs() {
+    private long watchdogTimeoutUs() {
         var pid = environment.getOrDefault("WATCHDOG_PID", "");
         boolean isForUs = pid.isEmpty()
                 || pid.equals(Long.toString(ProcessHandle.current().pid()));
@@ -135,7 +135,7 @@ public final class ServiceManager {
         }
         var sending = eventLoop;
         if (sending != null) {
-            sending.submit(() -> {}).awaitUninterruptibly(SEND_SECONDS_MAX, TimeUnit.SECONDS);
+            sending.submit(() -> {}).awaitUninterruptibly(SEND_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 

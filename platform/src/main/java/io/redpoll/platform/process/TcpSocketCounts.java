@@ -8,12 +8,12 @@ public final class TcpSocketCounts {
     private final KernelCounters ipv6Counters = new KernelCounters("/proc/net/sockstat6");
 
     /// The sockets of the whole machine that their process has closed, and that still wait for the other side.
-    public long orphans() {
+    public long orphanCount() {
         return readOrZero(ipv4Counters, "TCP:", "orphan ");
     }
 
     /// The sockets of this network namespace, including orphans.
-    public long inUse() {
+    public long inUseCount() {
         return readOrZero(ipv4Counters, "TCP:", "inuse ") + readOrZero(ipv6Counters, "TCP6:", "inuse ");
     }
 

@@ -8,7 +8,7 @@ public final class GrowingTimeout {
     private int factor = 1;
 
     /// The timeout for the next request, in the unit of the argument.
-    public long of(long baseTimeout) {
+    public long scale(long baseTimeout) {
         return baseTimeout * factor;
     }
 

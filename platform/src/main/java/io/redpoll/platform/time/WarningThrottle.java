@@ -11,9 +11,10 @@ import java.util.logging.LogRecord;
 public final class WarningThrottle implements Filter {
     static final int LINES_PER_MINUTE_MAX = 200;
 
-    private static final String GAP_NOTICE = " (too many such warnings: further ones are dropped for up to a minute)";
+    private static final String SUPPRESSION_NOTICE =
+            " (too many such warnings: further ones are dropped for up to a minute)";
 
-    private record Throttles(LogThrottle lines, LogThrottle gapNotices) {}
+    private record Throttles(LogThrottle lines, LogThrottle suppressionNotices) {}
 
     private final MonotonicClock clock;
     private final Map<String, Throttles> throttlesByLogger = new ConcurrentHashMap<>();
@@ -33,10 +34,10 @@ public final class WarningThrottle implements Filter {
         if (throttles.lines().tryAcquire()) {
             return true;
         }
-        if (!throttles.gapNotices().tryAcquire()) {
+        if (!throttles.suppressionNotices().tryAcquire()) {
             return false;
         }
-        entry.setMessage(entry.getMessage() + GAP_NOTICE);
+        entry.setMessage(entry.getMessage() + SUPPRESSION_NOTICE);
         return true;
     }
 }

@@ -23,7 +23,7 @@ final class CertificateShape {
 
     /// The OIDs of the algorithms whose parameters are algorithms: ECDSA, RSA-PSS and RSA-OAEP. They are searched in
     /// all bytes, because the JDK descends into parameters whatever their tag is.
-    private static final Pattern NESTING_ALGORITHM =
+    private static final Pattern NESTING_ALGORITHM_OIDS =
             Pattern.compile("\\x2a\\x86\\x48(\\xce\\x3d\\x04\\x03|\\x86\\xf7\\x0d\\x01\\x01[\\x07\\x0a])");
 
     /// A real certificate has up to three, and some more if it lists the capabilities of S/MIME.
@@ -31,7 +31,7 @@ final class CertificateShape {
 
     /// The limit for an attribute of a name that is not ASCII. The JDK needs quadratic time to change the case of a
     /// Greek sigma. RFC 5280 allows 64 characters for most attributes, and 128 for a locality.
-    private static final int ATTRIBUTE_BYTES_MAX = 256;
+    private static final int NON_ASCII_NAME_BYTES_MAX = 256;
 
     private static final int OCTET_STRING = 0x04;
     private static final int OBJECT_IDENTIFIER = 0x06;
@@ -60,13 +60,13 @@ final class CertificateShape {
         }
         var lengths = new IndefiniteLengths();
         for (byte next : encoded) {
-            if (lengths.isExceededWith(next)) {
+            if (lengths.addAndCheckIfTooMany(next)) {
                 throw new CertificateException("the certificate is not DER");
             }
         }
         new CertificateShape(encoded).checkElements(0, encoded.length, 1, DEPTH_MAX);
         var bytes = new String(encoded, StandardCharsets.ISO_8859_1);
-        if (NESTING_ALGORITHM.matcher(bytes).results().count() > NESTING_ALGORITHMS_MAX) {
+        if (NESTING_ALGORITHM_OIDS.matcher(bytes).results().count() > NESTING_ALGORITHMS_MAX) {
             throw new CertificateException("the certificate is nested too deeply");
         }
     }
@@ -102,7 +102,7 @@ final class CertificateShape {
                 throw new CertificateException("the certificate has more than " + ELEMENTS_MAX + " elements");
             }
             if (previousTag == OBJECT_IDENTIFIER && (tag == UTF8_STRING || tag == PRINTABLE_STRING)) {
-                checkAttribute(at, at + (int) length);
+                checkNameAttributeLength(at, at + (int) length);
             }
             previousTag = tag;
             checkContent(tag, at, at + (int) length, depth, depthMax);
@@ -110,8 +110,9 @@ final class CertificateShape {
         }
     }
 
-    private void checkAttribute(int start, int end) throws CertificateException {
-        if (end - start > ATTRIBUTE_BYTES_MAX && IntStream.range(start, end).anyMatch(at -> encoded[at] < 0)) {
+    private void checkNameAttributeLength(int start, int end) throws CertificateException {
+        if (end - start > NON_ASCII_NAME_BYTES_MAX
+                && IntStream.range(start, end).anyMatch(at -> encoded[at] < 0)) {
             throw new CertificateException("a name in the certificate is too long");
         }
     }

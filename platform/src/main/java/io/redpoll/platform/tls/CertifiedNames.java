@@ -15,7 +15,7 @@ final class CertifiedNames {
     private CertifiedNames() {}
 
     /// The user name of this kind in the certificate; null if the certificate has no such name.
-    static @Nullable String of(X509Certificate certificate, ClientName kind) {
+    static @Nullable String userNameOf(X509Certificate certificate, ClientName kind) {
         return switch (kind) {
             case OFF -> null;
             case CN -> commonName(certificate);

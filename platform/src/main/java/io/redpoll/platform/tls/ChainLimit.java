@@ -21,9 +21,9 @@ final class ChainLimit extends X509ExtendedTrustManager {
     static final int CERTIFICATES_MAX = 10;
 
     /// An authority may have a second certificate that another authority has signed.
-    static final int SAME_SUBJECT_MAX = 2;
+    static final int CERTIFICATES_PER_SUBJECT_MAX = 2;
 
-    private static final String PSS = "RSASSA-PSS";
+    private static final String RSA_PSS_ALGORITHM = "RSASSA-PSS";
 
     private final X509ExtendedTrustManager validator;
 
@@ -39,14 +39,15 @@ final class ChainLimit extends X509ExtendedTrustManager {
                 .distinct()
                 .map(X509Certificate::getSubjectX500Principal)
                 .toList();
-        if (subjects.stream().anyMatch(subject -> Collections.frequency(subjects, subject) > SAME_SUBJECT_MAX)) {
+        if (subjects.stream()
+                .anyMatch(subject -> Collections.frequency(subjects, subject) > CERTIFICATES_PER_SUBJECT_MAX)) {
             throw new CertificateException(
-                    "the chain has more than " + SAME_SUBJECT_MAX + " certificates with the same subject");
+                    "the chain has more than " + CERTIFICATES_PER_SUBJECT_MAX + " certificates with the same subject");
         }
         for (var certificate : chain) {
             requireKnownAlgorithm(certificate.getPublicKey().getAlgorithm());
             requireKnownAlgorithm(certificate.getSigAlgName());
-            if (certificate.getSigAlgName().equals(PSS) && certificate.getSigAlgParams() != null) {
+            if (certificate.getSigAlgName().equals(RSA_PSS_ALGORITHM) && certificate.getSigAlgParams() != null) {
                 requireKnownAlgorithm(digestOfPss(certificate.getSigAlgParams()));
             }
         }
@@ -62,7 +63,7 @@ final class ChainLimit extends X509ExtendedTrustManager {
 
     private static String digestOfPss(byte[] encoded) throws CertificateException {
         try {
-            var parameters = AlgorithmParameters.getInstance(PSS);
+            var parameters = AlgorithmParameters.getInstance(RSA_PSS_ALGORITHM);
             parameters.init(encoded);
             return parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm();
         } catch (IOException | GeneralSecurityException e) {

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
 /// skipped, as in OpenSSL.
 final class Ciphers {
     /// Names of groups, with a pattern that the Java names of their suites match.
-    private static final Map<String, Pattern> GROUPS = new HashMap<>();
+    private static final Map<String, Pattern> SUITE_PATTERNS_BY_GROUP = new HashMap<>();
 
     static {
         defineGroup(".*", "DEFAULT", "ALL", "HIGH");
@@ -51,7 +51,7 @@ final class Ciphers {
 
     private static void defineGroup(String suitePattern, String... names) {
         for (var name : names) {
-            GROUPS.put(name, Pattern.compile(suitePattern));
+            SUITE_PATTERNS_BY_GROUP.put(name, Pattern.compile(suitePattern));
         }
     }
 
@@ -106,7 +106,7 @@ final class Ciphers {
     private static List<String> suitesInAllGroups(String word, String groups, Map<String, String> all) {
         var suites = new ArrayList<>(all.values());
         for (var name : groups.split("\\+", -1)) {
-            var group = GROUPS.get(name);
+            var group = SUITE_PATTERNS_BY_GROUP.get(name);
             if (group == null) {
                 throw new IllegalArgumentException(
                         "tls-ciphers: '" + word + "' is not supported; there are " + joinOpenSslNames(all));

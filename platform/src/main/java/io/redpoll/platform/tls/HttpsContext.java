@@ -23,7 +23,7 @@ public final class HttpsContext {
                     .sslProvider(SslProvider.JDK)
                     .sessionCacheSize(SESSIONS_MAX)
                     .protocols(config.protocols());
-            TlsFiles.requireHandshake(
+            TlsFiles.requireWorkingHandshake(
                     builder,
                     SslContextBuilder.forClient().sslProvider(SslProvider.JDK).protocols(config.protocols()));
             return builder.build();

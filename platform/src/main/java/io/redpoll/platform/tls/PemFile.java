@@ -18,7 +18,7 @@ final class PemFile extends PEMParser {
 
     /// The names of the links that `openssl rehash` creates in a directory of certificates. OpenSSL ignores other
     /// files.
-    static final String HASHED_NAME_REGEX = "[0-9a-f]{8}\\.[0-9]+";
+    static final String REHASH_LINK_NAME_REGEX = "[0-9a-f]{8}\\.[0-9]+";
 
     private final String labelSuffix;
 

@@ -30,7 +30,7 @@ public final class TlsContext implements AutoCloseable {
     private static final long HANDSHAKE_TIMEOUT_MS = 10_000;
 
     /// The size of the pieces of a reply, each of which is encrypted into one buffer.
-    private static final int WRAP_DATA_BYTES = 128 * 1024;
+    private static final int ENCRYPTED_CHUNK_BYTES = 128 * 1024;
 
     /// @param filesFingerprint the [state][TlsFiles#fingerprintFiles(TlsConfig)] of the files when they were read
     /// @param serverContext for clients
@@ -44,10 +44,10 @@ public final class TlsContext implements AutoCloseable {
             @Nullable SessionTickets tickets,
             @Nullable JdkSslContext outgoingContext) {}
 
-    /// Held while [#current] is used or replaced, but never while files are read.
-    private final Object currentLock = new Object();
+    /// Held while [#currentContext] is used or replaced, but never while files are read.
+    private final Object contextLock = new Object();
 
-    private @Nullable Context current;
+    private @Nullable Context currentContext;
 
     /// The state before the last CONFIG SET, kept so that it can be restored even if its files have been deleted.
     private @Nullable Context previousContext;
@@ -68,10 +68,10 @@ public final class TlsContext implements AutoCloseable {
         var before = previousContext;
         Context next;
         try {
-            requireMemory();
+            requireMemoryForNewContext();
             next = loadContext(config);
         } catch (TlsException e) {
-            var last = current;
+            var last = currentContext;
             if (isTurnedOff && last != null && last.config().equals(config)) {
                 isTurnedOff = false;
                 return;
@@ -86,8 +86,8 @@ public final class TlsContext implements AutoCloseable {
             TlsFiles.release(before.serverContext());
         }
         isTurnedOff = false;
-        previousContext = current;
-        setCurrent(next);
+        previousContext = currentContext;
+        setCurrentContext(next);
         if (fileWatcher == null) {
             fileWatcher = Thread.ofVirtual().name("tls-files").start(this::watchFiles);
         }
@@ -95,14 +95,15 @@ public final class TlsContext implements AutoCloseable {
 
     /// Checks that settings and their files work together, without applying them.
     public synchronized void validate(TlsConfig next) throws TlsException {
-        if (next.isEnabled() && (current == null || !current.config().equals(next))) {
+        if (next.isEnabled()
+                && (currentContext == null || !currentContext.config().equals(next))) {
             TlsFiles.release(TlsFiles.createServerContext(next, TlsFiles.readPeerCertificates(next)));
         }
     }
 
     /// A connection keeps the context that has accepted it, and nobody is charged for that.
-    private void requireMemory() throws TlsException {
-        if (current != null && (!MeasuredHeap.hasRoomForClient(0) || !MemoryCeiling.PROCESS.hasRoom(0))) {
+    private void requireMemoryForNewContext() throws TlsException {
+        if (currentContext != null && (!MeasuredHeap.hasRoomForClient(0) || !MemoryCeiling.PROCESS.hasRoom(0))) {
             throw new TlsException("Memory is short. Close the connections that use former TLS settings");
         }
     }
@@ -141,9 +142,9 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    private void setCurrent(@Nullable Context next) {
-        synchronized (currentLock) {
-            current = next;
+    private void setCurrentContext(@Nullable Context next) {
+        synchronized (contextLock) {
+            currentContext = next;
         }
     }
 
@@ -161,7 +162,7 @@ public final class TlsContext implements AutoCloseable {
     /// Reads the files again if they have changed. A certificate and its key are rarely replaced at the same moment, so
     /// the old ones are used until the new ones match.
     private synchronized void reloadIfFilesChanged() {
-        var before = current;
+        var before = currentContext;
         if (before == null) {
             return;
         }
@@ -170,11 +171,11 @@ public final class TlsContext implements AutoCloseable {
             return;
         }
         try {
-            setCurrent(loadContext(before.config()));
+            setCurrentContext(loadContext(before.config()));
             TlsFiles.release(before.serverContext());
         } catch (TlsException e) {
             LOG.log(Level.WARNING, "Keeping the former TLS certificate: {0}", e.getMessage());
-            setCurrent(new Context(
+            setCurrentContext(new Context(
                     before.config(),
                     files, // as they were before the attempt: the key may have arrived since
                     before.certificates(),
@@ -188,8 +189,8 @@ public final class TlsContext implements AutoCloseable {
     ///
     /// @throws IllegalStateException if TLS was never configured
     public SslHandler newHandler(ByteBufAllocator allocator) {
-        synchronized (currentLock) {
-            var context = requireCurrent();
+        synchronized (contextLock) {
+            var context = requireCurrentContext();
             if (context.tickets() != null) {
                 context.tickets().rotateKeyIfDue();
             }
@@ -197,7 +198,7 @@ public final class TlsContext implements AutoCloseable {
                     ? new JdkSslHandler(jdk.newEngine(allocator))
                     : withCopyingCumulator(context.serverContext().newHandler(allocator));
             handler.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT_MS);
-            handler.setWrapDataSize(WRAP_DATA_BYTES);
+            handler.setWrapDataSize(ENCRYPTED_CHUNK_BYTES);
             var parameters = handler.engine().getSSLParameters();
             parameters.setUseCipherSuitesOrder(context.config().prefersServerCiphers());
             handler.engine().setSSLParameters(parameters);
@@ -205,9 +206,9 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    private Context requireCurrent() {
-        synchronized (currentLock) {
-            var context = current;
+    private Context requireCurrentContext() {
+        synchronized (contextLock) {
+            var context = currentContext;
             if (context == null) {
                 throw new IllegalStateException("TLS is not configured");
             }
@@ -219,13 +220,13 @@ public final class TlsContext implements AutoCloseable {
     ///
     /// @throws IllegalStateException if TLS was never configured
     public PeerCertificates certificates() {
-        return requireCurrent().certificates();
+        return requireCurrentContext().certificates();
     }
 
     /// The current certificates; null without TLS.
     public @Nullable PeerCertificates certificatesOrNull() {
-        synchronized (currentLock) {
-            return current == null ? null : current.certificates();
+        synchronized (contextLock) {
+            return currentContext == null ? null : currentContext.certificates();
         }
     }
 
@@ -233,8 +234,8 @@ public final class TlsContext implements AutoCloseable {
     ///
     /// @return null if these connections do not use TLS
     public @Nullable JdkSslContext outgoingContext() {
-        synchronized (currentLock) {
-            return current == null ? null : current.outgoingContext();
+        synchronized (contextLock) {
+            return currentContext == null ? null : currentContext.outgoingContext();
         }
     }
 
@@ -251,15 +252,15 @@ public final class TlsContext implements AutoCloseable {
     /// certificates.
     public @Nullable String userOf(SSLSession session) {
         Context context;
-        synchronized (currentLock) {
-            context = current;
+        synchronized (contextLock) {
+            context = currentContext;
         }
         try {
             return context == null
                             || context.config().userNameSource() == ClientName.OFF
                             || !(session.getPeerCertificates()[0] instanceof X509Certificate certificate)
                     ? null
-                    : CertifiedNames.of(certificate, context.config().userNameSource());
+                    : CertifiedNames.userNameOf(certificate, context.config().userNameSource());
         } catch (SSLPeerUnverifiedException withoutCertificate) {
             return null;
         }
@@ -292,12 +293,12 @@ public final class TlsContext implements AutoCloseable {
         if (fileWatcher != null) {
             fileWatcher.interrupt();
         }
-        for (var context : new Context[] {current, previousContext}) {
+        for (var context : new Context[] {currentContext, previousContext}) {
             if (context != null) {
                 TlsFiles.release(context.serverContext());
             }
         }
-        setCurrent(null);
+        setCurrentContext(null);
         previousContext = null;
     }
 }

@@ -151,15 +151,15 @@ final class TlsFiles {
         }
         if (!config.authorityDirectory().isEmpty()) {
             authorities.addAll(
-                    readFile("tls-ca-cert-dir", config.authorityDirectory(), TlsFiles::readHashedCertificates));
+                    readFile("tls-ca-cert-dir", config.authorityDirectory(), TlsFiles::readCertificateDirectory));
         }
         return authorities;
     }
 
-    private static List<X509Certificate> readHashedCertificates(Path directory)
+    private static List<X509Certificate> readCertificateDirectory(Path directory)
             throws IOException, GeneralSecurityException {
         var certificates = new ArrayList<X509Certificate>();
-        for (var file : listHashedFiles(directory)) {
+        for (var file : listRehashLinks(directory)) {
             certificates.addAll(readCertificates(file));
         }
         if (certificates.isEmpty()) {
@@ -168,9 +168,9 @@ final class TlsFiles {
         return certificates;
     }
 
-    private static List<Path> listHashedFiles(Path directory) throws IOException {
+    private static List<Path> listRehashLinks(Path directory) throws IOException {
         try (var files = Files.list(directory)) {
-            return files.filter(file -> file.getFileName().toString().matches(PemFile.HASHED_NAME_REGEX))
+            return files.filter(file -> file.getFileName().toString().matches(PemFile.REHASH_LINK_NAME_REGEX))
                     .sorted()
                     .toList();
         }
@@ -237,7 +237,7 @@ final class TlsFiles {
             }
             var builder = common.apply(SslContextBuilder.forServer(server.key(), server.chain()));
             if (config.port() != 0) {
-                requireHandshake(builder, common.apply(SslContextBuilder.forClient()));
+                requireWorkingHandshake(builder, common.apply(SslContextBuilder.forClient()));
             }
             long sessionsMax = config.sessionsMax() == 0 ? Integer.MAX_VALUE : config.sessionsMax();
             builder.sessionCacheSize(Math.min(sessionsMax, CACHED_SESSIONS_MAX))
@@ -265,7 +265,7 @@ final class TlsFiles {
     }
 
     /// @throws TlsException if a client with the same protocols and ciphers cannot connect
-    static void requireHandshake(SslContextBuilder server, SslContextBuilder client) throws TlsException {
+    static void requireWorkingHandshake(SslContextBuilder server, SslContextBuilder client) throws TlsException {
         try {
             TrialHandshake.run(server, client);
         } catch (SSLException e) {
@@ -325,7 +325,7 @@ final class TlsFiles {
         }
         if (!config.authorityDirectory().isEmpty()) {
             try {
-                listHashedFiles(Path.of(config.authorityDirectory()))
+                listRehashLinks(Path.of(config.authorityDirectory()))
                         .forEach(file -> appendFileFingerprint(state, file.toString()));
             } catch (IOException e) {
                 state.append(e.getMessage());

@@ -13,9 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class DoublesTest {
     private static String write(double value) {
-        var text = Slice.of("x".repeat(Doubles.LENGTH_MAX));
+        var text = Slice.of("x".repeat(Doubles.WRITTEN_BYTES_MAX));
         int length = Doubles.write(text.address(), value);
-        assertTrue(length <= Doubles.LENGTH_MAX);
+        assertTrue(length <= Doubles.WRITTEN_BYTES_MAX);
         return new Slice().point(text.address(), length).toString();
     }
 
@@ -63,7 +63,7 @@ class DoublesTest {
         "Infinity, inf",
         "-Infinity, -inf"
     })
-    void writesAsRedisDoes(double value, String expected) {
+    void doublesAreWrittenAsInRedis(double value, String expected) {
         assertEquals(expected, write(value));
     }
 

@@ -37,7 +37,7 @@ class GlobTest {
         "a\\, a\\, true",
         "ABC, abc, false"
     })
-    void matchesAsRedisDoes(String pattern, String text, boolean expected) {
+    void patternsMatchAsInRedis(String pattern, String text, boolean expected) {
         assertEquals(expected, Glob.matches(Slice.of(pattern), Slice.of(text)));
     }
 
@@ -62,7 +62,7 @@ class GlobTest {
 
     @Test
     @Timeout(5)
-    void aLongClassOrManyStarsTakeNoLongerThanOtherPatterns() {
+    void longCharacterClassesAndManyStarsAreNotSlow() {
         var text = Slice.of("a".repeat(60_000));
         var longClass = Slice.of("*[" + "x".repeat(1_000_000) + "]");
         var stars = Slice.of("*".repeat(1_000_000) + "b");
@@ -73,7 +73,7 @@ class GlobTest {
     }
 
     @Test
-    void classesAreMatchedInLongTexts() {
+    void characterClassesMatchInLongTexts() {
         assertTrue(Glob.matches(Slice.of("*[0-9a-f][^x]z"), Slice.of("g".repeat(20_000) + "7yz")));
     }
 }

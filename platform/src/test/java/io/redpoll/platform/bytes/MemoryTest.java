@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class MemoryTest {
     @Test
-    void aCopyIsEqualAndTouchesNothingElse() {
+    void copyChangesOnlyTheTargetRange() {
         Chance.runRounds(1000, chance -> copies(chance.bytes(0, 200), chance.upTo(9)));
     }
 

@@ -47,14 +47,14 @@ class HttpListenerTest {
 
             @Override
             public void answer(HttpExchange exchange) throws IOException {
-                var body = exchange.body();
+                var body = exchange.requestBody();
                 if (exchange.path().equals("/stream")) {
-                    exchange.beginStream();
+                    exchange.beginStreamedResponse();
                     begun.release();
                     mayEnd.join();
                     exchange.writeToStream("the end".getBytes(ISO_8859_1));
                 } else {
-                    exchange.send(body == null ? 413 : 200, body == null ? new byte[0] : body);
+                    exchange.sendResponse(body == null ? 413 : 200, body == null ? new byte[0] : body);
                 }
             }
         }));
@@ -126,7 +126,7 @@ class HttpListenerTest {
     }
 
     @Test
-    void connectionThatIsBeingAnsweredIsNotReplaced() throws Exception {
+    void connectionThatIsBeingAnsweredIsNotEvicted() throws Exception {
         listen(NEVER);
         var streams = new ArrayList<Socket>();
         for (int i = 0; i < CONNECTIONS_MAX; i++) {

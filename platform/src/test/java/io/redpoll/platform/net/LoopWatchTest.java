@@ -22,7 +22,7 @@ class LoopWatchTest {
 
     @Test
     void aLoopThatDoesNotAnswerFor30SecondsIsStuck() {
-        watch.add(List.<Executor>of(tasks::add, Runnable::run));
+        watch.addLoops(List.<Executor>of(tasks::add, Runnable::run));
         assertTrue(watch.isResponsive());
         pass(30);
         assertTrue(watch.isResponsive());
@@ -36,7 +36,7 @@ class LoopWatchTest {
 
     @Test
     void timeBetweenChecksDoesNotCountAsAStall() {
-        watch.add(List.<Executor>of(tasks::add));
+        watch.addLoops(List.<Executor>of(tasks::add));
         pass(3_600);
         assertTrue(watch.isResponsive());
         tasks.remove().run();
@@ -45,8 +45,8 @@ class LoopWatchTest {
     }
 
     @Test
-    void theLongestStallIsKeptForAWhile() {
-        watch.add(List.<Executor>of(tasks::add));
+    void longestStallIsReportedUntilItsWindowEnds() {
+        watch.addLoops(List.<Executor>of(tasks::add));
         watch.submitProbes();
         pass(2);
         assertEquals(TimeUnit.SECONDS.toNanos(2), watch.longestStallNs(), "also one that still lasts");
@@ -61,7 +61,7 @@ class LoopWatchTest {
 
     @Test
     void terminatedLoopIsNotStuck() {
-        watch.add(List.<Executor>of(task -> {
+        watch.addLoops(List.<Executor>of(task -> {
             throw new RejectedExecutionException();
         }));
         watch.submitProbes();

@@ -12,7 +12,7 @@ class OutgoingChargeTest {
     void stalledHandshakesBlockOnlyLargeHandshakes() {
         var stalled = new OutgoingCharge();
         var next = new OutgoingCharge();
-        int allBytes = (int) (OutgoingCharge.HEAP_BYTES_MAX / HandshakeLimit.JDK_HEAP_PER_BYTE);
+        int allBytes = (int) (OutgoingCharge.TOTAL_HEAP_BYTES_MAX / HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE);
         try {
             assertTrue(stalled.tryGrowTo(allBytes));
             assertTrue(next.tryGrowTo(OutgoingCharge.UNCHARGED_BYTES_MAX));
@@ -30,7 +30,7 @@ class OutgoingChargeTest {
     void manySmallHandshakesNeedRoomInTheHeap() {
         var hasHeap = new AtomicBoolean();
         var stalled = Stream.generate(() -> new OutgoingCharge(hasHeap::get))
-                .limit(OutgoingCharge.UNCHECKED_HANDSHAKES_MAX)
+                .limit(OutgoingCharge.HEAP_EXEMPT_HANDSHAKES_MAX)
                 .toList();
         var next = new OutgoingCharge(hasHeap::get);
         try {

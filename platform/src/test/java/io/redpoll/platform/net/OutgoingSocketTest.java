@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class OutgoingSocketTest {
     @Test
-    void closesWithAReset() throws IOException {
+    void socketClosesWithATcpReset() throws IOException {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var socket = new OutgoingSocket();
             socket.connect(listener.getLocalSocketAddress());

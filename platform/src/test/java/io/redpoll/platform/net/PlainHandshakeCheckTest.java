@@ -41,7 +41,7 @@ class PlainHandshakeCheckTest {
     }
 
     @Test
-    void paddingKeysAndEncryptedRecordsAreAccepted() {
+    void paddingAndKeysAndEncryptedRecordsAreAccepted() {
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("16", "00".repeat(500), 500)));
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("16", "3080".repeat(250), 500)));
         assertDoesNotThrow(() -> new PlainHandshakeCheck().check(records("17", ELEMENTS, 132)));

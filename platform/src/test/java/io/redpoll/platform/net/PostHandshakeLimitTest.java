@@ -20,7 +20,7 @@ class PostHandshakeLimitTest {
     }
 
     @Test
-    void dataInBetweenDoesNotResetTheLimit() throws IOException {
+    void interleavedDataDoesNotResetTheLimit() throws IOException {
         limit.addRecord(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX, false);
         limit.addRecord(16 << 10, true);
 

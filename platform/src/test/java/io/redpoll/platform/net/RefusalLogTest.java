@@ -77,7 +77,7 @@ class RefusalLogTest {
     }
 
     @Test
-    void manyAddressesAreCountedTogether() {
+    void addressesBeyondTheLimitAreCountedTogether() {
         assertEquals(
                 1_001,
                 linesOf(() -> {

@@ -36,14 +36,14 @@ class MeasuredHeapTest {
     }
 
     @Test
-    void grantsAlsoApplyToLoadsAndTemporaryCopies() {
+    void scriptGrantsReduceRoomForLoadsAndTemporaryCopies() {
         long halfBytes = Runtime.getRuntime().maxMemory() / 2;
         assertTrue(MeasuredHeap.hasRoom(halfBytes));
         var grant = new HeapGrant();
         grant.resize(halfBytes / 4 * 5);
         try {
             assertFalse(MeasuredHeap.hasRoom(halfBytes));
-            assertFalse(MeasuredHeap.hasRoomForTemporary(halfBytes));
+            assertFalse(MeasuredHeap.hasRoomForTemporaryBytes(halfBytes));
         } finally {
             grant.resize(0);
         }

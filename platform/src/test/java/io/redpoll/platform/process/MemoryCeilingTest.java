@@ -62,16 +62,16 @@ class MemoryCeilingTest {
     void growthIntoReservedMemoryIsNoticedSoon() {
         usedBytes = ceiling.bytes() - 160 * MIB;
         assertTrue(ceiling.tryReserve(140 * MIB));
-        assertFalse(ceiling.isOverbooked());
+        assertFalse(ceiling.isOvercommitted());
 
         usedBytes += 10 * MIB;
         nowNs += 500_000;
 
-        assertTrue(ceiling.isOverbooked());
+        assertTrue(ceiling.isOvercommitted());
     }
 
     @Test
-    void writeOfAMasterWaitsForClientsAndKeepsItsRoom() throws InterruptedException {
+    void forcedReservationWaitsForRoomAndThenHoldsIt() throws InterruptedException {
         usedBytes = ceiling.bytes() - 80 * MIB;
         assertTrue(ceiling.tryReserve(60 * MIB));
 

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class LogThrottleTest {
     @Test
-    void allowsTheFirstWarningAndThenOneAMinute() {
+    void throttleAllowsOneLinePerMinute() {
         var nowNs = new AtomicLong(Long.MAX_VALUE);
         var throttle = new LogThrottle(nowNs::get);
         assertTrue(throttle.tryAcquire());

@@ -15,7 +15,7 @@ class WarningThrottleTest {
     private final WarningThrottle throttle = new WarningThrottle(() -> nowNs);
 
     @Test
-    void floodOfWarningsEndsWithANoticeAndHidesNoOtherLines() {
+    void warningFloodIsSuppressedWithoutHidingOtherLines() {
         var flood = logged("clients", Level.WARNING, 10_000);
 
         assertEquals(WarningThrottle.LINES_PER_MINUTE_MAX + 1, flood.size());

@@ -72,7 +72,7 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
-    void algorithmsBehindTheTagOfAnIntegerAreRefused() {
+    void algorithmsDisguisedAsAnIntegerAreRefused() {
         var algorithm = der("30", ECDSA_WITH_SPECIFIED);
         for (int i = 0; i < 10; i++) {
             algorithm = der("30", ECDSA_WITH_SPECIFIED + algorithm);
@@ -141,7 +141,7 @@ class BoundedCertificateFactoryTest {
     }
 
     @Test
-    void authoritiesOfTheJdkAreAccepted() throws Exception {
+    void jdkRootCertificatesAreAccepted() throws Exception {
         var factory = TrustManagerFactory.getInstance("PKIX");
         factory.init((KeyStore) null);
         var authorities = ((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers();

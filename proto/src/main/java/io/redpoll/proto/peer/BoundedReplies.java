@@ -142,7 +142,7 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
                 if ((expectsNodeState.getAsBoolean() && chargedBytes > NODE_STATE_BYTES_MAX)
                         || (!isPrepaid
                                 && (HEAP_ACCOUNT.usedBytes() > HEAP_ACCOUNT.bytesMax()
-                                        || MeasuredHeap.isExhaustedBy(bytes)))) {
+                                        || MeasuredHeap.wouldBeExhaustedBy(bytes)))) {
                     releaseCharge();
                     throw new IOException("its reply is too large for the heap");
                 }

@@ -58,7 +58,7 @@ public final class PeerChannels {
     ///
     /// @param tls returns null if connections do not use TLS
     public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls) {
-        this(login, tls, _ -> HostLookups.KNOWN_HOSTS, _ -> {}, true);
+        this(login, tls, _ -> HostLookups.FOR_KNOWN_HOSTS, _ -> {}, true);
     }
 
     private PeerChannels(

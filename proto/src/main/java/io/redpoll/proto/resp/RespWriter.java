@@ -364,7 +364,7 @@ public final class RespWriter {
             bulk(value);
             return;
         }
-        ensureWritable(1 + Doubles.LENGTH_MAX + 2);
+        ensureWritable(1 + Doubles.WRITTEN_BYTES_MAX + 2);
         Memory.putByte(writeAddress++, (byte) ',');
         writeAddress += Doubles.write(writeAddress, value);
         Memory.putShort(writeAddress, CRLF);
@@ -373,7 +373,7 @@ public final class RespWriter {
 
     /// A real number as a string, also in RESP3.
     public void bulk(double value) {
-        ensureWritable(HEADER_BYTES_MAX + Doubles.LENGTH_MAX + 2);
+        ensureWritable(HEADER_BYTES_MAX + Doubles.WRITTEN_BYTES_MAX + 2);
         // The header has 4 bytes if the text is shorter than 10 bytes, otherwise 5.
         long text = writeAddress + 5;
         int length = Doubles.write(text, value);

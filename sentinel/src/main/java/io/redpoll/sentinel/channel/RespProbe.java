@@ -90,7 +90,7 @@ final class RespProbe implements Probe {
     private final class Connection extends SimpleChannelInboundHandler<String> {
         private final String user;
         private final String password;
-        private final CompletableFuture<List<InetAddress>> lookup = HostLookups.KNOWN_HOSTS.lookUp(host);
+        private final CompletableFuture<List<InetAddress>> lookup = HostLookups.FOR_KNOWN_HOSTS.lookUp(host);
         private final ReplyDecoder decoder = new ReplyDecoder(replyBytesMax);
         private @Nullable Channel channel;
         private boolean isAuthenticating;

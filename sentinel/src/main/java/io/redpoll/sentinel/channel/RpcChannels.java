@@ -113,7 +113,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
             .channelFactory(FileDescriptors::newSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
             .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READ_ALLOCATOR)
-            .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BYTES)
+            .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BUFFER_BYTES)
             .option(ChannelOption.TCP_NODELAY, true);
 
     private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
@@ -146,7 +146,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private HostLookups lookupsFor(String host) {
-        return currentState.get().hasHost(host) ? HostLookups.KNOWN_HOSTS : HostLookups.UNTRUSTED_HOSTS;
+        return currentState.get().hasHost(host) ? HostLookups.FOR_KNOWN_HOSTS : HostLookups.FOR_UNTRUSTED_HOSTS;
     }
 
     /// Sets the state whose nodes and sentinels always keep their channels, and whose names are not strangers.

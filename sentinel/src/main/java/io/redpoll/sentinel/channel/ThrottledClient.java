@@ -41,7 +41,7 @@ public final class ThrottledClient implements AutoCloseable {
         }
         RespClient.Handshake handshake = (connected, _, _) -> handshake(connected, tls, host, port);
         client = RespClient.connect(
-                socket, HostLookups.KNOWN_HOSTS, new HostAndPort(host, port), timeoutMs, handshake, BUFFERS);
+                socket, HostLookups.FOR_KNOWN_HOSTS, new HostAndPort(host, port), timeoutMs, handshake, BUFFERS);
     }
 
     private static OutgoingSocket.Streams handshake(OutgoingSocket connected, TlsContext tls, String host, int port)

@@ -166,7 +166,7 @@ final class RaftTransport implements RaftServerRpc {
         var timeout = followerTimeouts.computeIfAbsent(request.getRecipient(), _ -> new GrowingTimeout());
         long beganNs = System.nanoTime();
         try {
-            var reply = call(request, timeout.of(serverRpcTimeoutMs));
+            var reply = call(request, timeout.scale(serverRpcTimeoutMs));
             if (System.nanoTime() - beganNs < TimeUnit.MILLISECONDS.toNanos(serverRpcTimeoutMs)) {
                 timeout.reset();
             }

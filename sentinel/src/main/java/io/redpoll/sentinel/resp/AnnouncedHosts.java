@@ -100,7 +100,7 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
             addresses.put(
                     name,
                     NetUtil.toAddressString(
-                            HostLookups.KNOWN_HOSTS.resolve(name).getFirst()));
+                            HostLookups.FOR_KNOWN_HOSTS.resolve(name).getFirst()));
         } catch (IOException stopped) {
             // The name of a container is unknown while it is stopped.
         }

@@ -124,7 +124,7 @@ public record StateLimits(long heapBytes) {
     ///
     /// @param parsedBytes see [#parsedBytes(Descriptor, ByteBuffer)]; at most [#parsedBytesMax()]
     public static boolean heapAllowsParsing(long parsedBytes) {
-        return parsedBytes <= UNMEASURED_BYTES_MAX || MeasuredHeap.hasRoomForTemporary(2 * parsedBytes);
+        return parsedBytes <= UNMEASURED_BYTES_MAX || MeasuredHeap.hasRoomForTemporaryBytes(2 * parsedBytes);
     }
 
     /// Whether an entry brings data into the state, or may split ranges of slots.

@@ -243,7 +243,7 @@ final class PsyncLink implements MasterLink {
         int connectMs = Math.min(CONNECT_MS_MAX, timeoutMs);
         try (var connection = RespClient.connect(
                 plainSocket,
-                HostLookups.KNOWN_HOSTS,
+                HostLookups.FOR_KNOWN_HOSTS,
                 address,
                 connectMs,
                 redisMasters.tls()::encryptIfConfigured,

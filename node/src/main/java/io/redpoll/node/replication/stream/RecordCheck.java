@@ -52,7 +52,7 @@ final class RecordCheck {
         var command = finder.find(requests, 0);
         if (!command.isJournalled() || !command.acceptsArgumentCount(requests.argumentCount(0))) {
             throw new IllegalStateException(
-                    "a record holds the unknown write '" + argument(0).begin(64) + "'");
+                    "a record holds the unknown write '" + argument(0).prefixAsText(64) + "'");
         }
         if (!CommandMemory.heapHasRoomFor(requests.argumentCount(0))) {
             throw new IllegalStateException("a record has too many arguments for the heap");

@@ -107,7 +107,7 @@ public final class StreamMover {
             movePendingRecords(pending, Memory.getLong(groupBlock + StreamGroup.PENDING_ROOT_OFFSET));
             return;
         }
-        if (CountedTree.count(pending) <= MOVABLE_PENDING_MAX || MemoryCeiling.isAtLimitWith(0)) {
+        if (CountedTree.count(pending) <= MOVABLE_PENDING_MAX || MemoryCeiling.isNearLimitWith(0)) {
             long moved = NamedBlocks.move(mover, consumers, consumerIndex);
             for (boolean hasEntry = moved != block && cursor.seekFirst(pending); hasEntry; hasEntry = cursor.next()) {
                 PendingEntries.setConsumer(cursor.item(), moved);
