@@ -119,7 +119,8 @@ class SentinelServerTest {
                 .builderFor("127.0.0.1", port)
                 .build();
         try {
-            assertEquals(List.of(), GrpcMethods.findAccessViolations(channel, allowed, PeerErrors::isDenied), user);
+            assertEquals(
+                    List.of(), GrpcMethods.findAccessViolations(channel, allowed, PeerErrors::isAccessDenied), user);
         } finally {
             channel.shutdownNow();
         }

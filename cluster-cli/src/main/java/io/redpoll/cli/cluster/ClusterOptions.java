@@ -143,7 +143,7 @@ public final class ClusterOptions {
             }
         }
         throw new OperatorException(process.displayText() + " " + RpcChannels.describeFailure(failure)
-                + (PeerErrors.isDenied(failure) ? "" : OTHER_NODE_HINT));
+                + (PeerErrors.isAccessDenied(failure) ? "" : OTHER_NODE_HINT));
     }
 
     /// The map that a node or its sentinels have; null if they know no cluster.

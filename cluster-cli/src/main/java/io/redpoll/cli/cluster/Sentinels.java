@@ -288,7 +288,7 @@ public final class Sentinels {
             return credentials.tlsContext() == null ? map : withTlsPorts(map);
         } catch (StatusRuntimeException e) {
             var text = "sentinel " + sentinel.displayText() + " " + RpcChannels.describeFailure(e);
-            throw PeerErrors.isDenied(e) ? new OperatorException(text) : new NoAnswerException(text);
+            throw PeerErrors.isAccessDenied(e) ? new OperatorException(text) : new NoAnswerException(text);
         }
     }
 
@@ -343,7 +343,7 @@ public final class Sentinels {
                 return request.apply(controlStub(sentinel, seconds));
             } catch (StatusRuntimeException e) {
                 silent.add(sentinel.displayText() + ": " + RpcChannels.failureReason(e));
-                if (e.getStatus().getCode() != Status.Code.UNAVAILABLE && !PeerErrors.isDenied(e)) {
+                if (e.getStatus().getCode() != Status.Code.UNAVAILABLE && !PeerErrors.isAccessDenied(e)) {
                     throw new OperatorException("sentinel " + sentinel.displayText() + " gave no result: "
                             + RpcChannels.failureReason(e) + "; cluster-cli info shows whether anything was changed");
                 }

@@ -60,7 +60,7 @@ public final class RpcChannels implements AutoCloseable {
 
     /// What has happened at a process, to follow its name: that it refuses or does not answer, and why.
     public static String describeFailure(StatusRuntimeException e) {
-        return (PeerErrors.isDenied(e) ? "refuses: " : "does not answer: ") + failureReason(e);
+        return (PeerErrors.isAccessDenied(e) ? "refuses: " : "does not answer: ") + failureReason(e);
     }
 
     /// The reason of a failure, as a text for people.

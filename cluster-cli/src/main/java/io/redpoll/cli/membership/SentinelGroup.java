@@ -81,7 +81,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
                     .withDeadlineAfter(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .group(GroupRequest.getDefaultInstance());
         } catch (StatusRuntimeException e) {
-            if (PeerErrors.isDenied(e)) {
+            if (PeerErrors.isAccessDenied(e)) {
                 throw new OperatorException(
                         "sentinel " + sentinel.displayText() + " " + RpcChannels.describeFailure(e));
             }
@@ -125,7 +125,7 @@ record SentinelGroup(RpcChannels channels, ClusterReadyWaiter.Deadline deadline)
     /// Waits before a retry if the failure may mean that the sentinel is still starting: it then answers no calls, or
     /// only some. Throws for any other failure.
     private void pauseIfStarting(HostAndPort sentinel, StatusRuntimeException failure) {
-        if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE || PeerErrors.isDenied(failure)) {
+        if (failure.getStatus().getCode() != Status.Code.UNAVAILABLE || PeerErrors.isAccessDenied(failure)) {
             throw new OperatorException(
                     "sentinel " + sentinel.displayText() + " refuses: " + RpcChannels.failureReason(failure));
         }

@@ -87,8 +87,8 @@ public final class RebalanceCommand implements Callable<Integer> {
     private long[] slotWeights(SlotLoads loads) {
         return switch (measure) {
             case SLOTS -> throw new IllegalStateException();
-            case KEYS -> loads.keys();
-            case BYTES -> loads.bytes();
+            case KEYS -> loads.keyCounts();
+            case BYTES -> loads.byteCounts();
             case LOAD -> loads.weights();
         };
     }

@@ -78,7 +78,7 @@ public final class TopologyCommands implements Family {
             portAt(call, 4); // there is no bus port
         }
         runBlocking(call, () -> {
-            var failure = meetService.meet(new HostAndPort(host, port).requireComplete());
+            var failure = meetService.meet(new HostAndPort(host, port).requireHostAndValidPort());
             return failure == null ? failoverReadiness.awaitSentinels() : failure;
         });
     }

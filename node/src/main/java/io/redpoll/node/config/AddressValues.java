@@ -16,7 +16,7 @@ public final class AddressValues {
     public static HostAndPort parse(String text) throws ConfigException {
         try {
             if (text.contains(":") && !text.startsWith("[[")) {
-                return HostAndPort.parseDisplayed(text).requireComplete();
+                return HostAndPort.parseDisplayed(text).requireHostAndValidPort();
             }
         } catch (IllegalArgumentException e) {
             // Reported below.
@@ -36,7 +36,8 @@ public final class AddressValues {
                     return Optional.empty();
                 }
                 try {
-                    return Optional.of(new HostAndPort(words.get(0), Integer.parseInt(words.get(1))).requireComplete());
+                    return Optional.of(
+                            new HostAndPort(words.get(0), Integer.parseInt(words.get(1))).requireHostAndValidPort());
                 } catch (IllegalArgumentException e) {
                     throw new ConfigException("Invalid master port");
                 }

@@ -150,7 +150,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
         // The append-only file may get the entry as one XADD, whose arguments must fit into the heap at the next start.
-        if (2L * pairs + XADD_WORDS > RespLimits.MASTER.argumentsMax()) {
+        if (2L * pairs + XADD_WORDS > RespLimits.FROM_MASTER.argumentsMax()) {
             access.refuseIfReplicating();
         }
         long bytes = 0;

@@ -67,7 +67,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private final LongCommands longCommands;
     private final Call call;
     private final Session session;
-    private final RespReader reader = new RespReader(RespLimits.MASTER);
+    private final RespReader reader = new RespReader(RespLimits.FROM_MASTER);
     private final Requests requests = new Requests();
     private final KeyPositions keyPositions = new KeyPositions();
     private final Slice commandName = new Slice();

@@ -37,7 +37,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     private final Dispatcher dispatcher;
     private final int databaseCount;
     private final BiConsumer<String, String> onCommandFailure;
-    private final RespReader reader = new RespReader(RespLimits.MASTER);
+    private final RespReader reader = new RespReader(RespLimits.FROM_MASTER);
     private final RespReader remainderReader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
     private final Slice token = new Slice();

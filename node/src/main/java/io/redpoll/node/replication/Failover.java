@@ -260,7 +260,7 @@ final class Failover {
                 return reply.getPromoted();
             } catch (StatusRuntimeException e) {
                 if (lastReason.isEmpty()
-                        && PeerErrors.isDenied(e)) { // the first attempt, so the replica cannot become the master
+                        && PeerErrors.isAccessDenied(e)) { // the first attempt, so the replica cannot become the master
                     LOG.log(
                             Level.WARNING,
                             "FAILOVER: the replica has not become the master: {0}",
@@ -352,7 +352,7 @@ final class Failover {
             }
             return true;
         } catch (StatusRuntimeException failed) {
-            boolean isDenied = PeerErrors.isDenied(failed);
+            boolean isDenied = PeerErrors.isAccessDenied(failed);
             if (isDenied) {
                 LOG.log(
                         Level.INFO,

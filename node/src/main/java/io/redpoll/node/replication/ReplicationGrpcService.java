@@ -137,7 +137,7 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
         }
 
         private void begin(Hello hello) {
-            var host = hello.getHost().isEmpty() ? peer.host() : hello.getHost();
+            var host = hello.getHost().isEmpty() ? peer.peerIp() : hello.getHost();
             if (!HostAndPort.isValid(host, hello.getPort()) || hello.getNodeId().length() > NODE_ID_LENGTH_MAX) {
                 refuse(admission.buildRefusal("its address is invalid, or its ID is too long"));
                 return;

@@ -394,7 +394,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         mustRunInTask = false;
         isRunningRequests = true;
         if (session.reply().capacity() == 0) {
-            session.reply().begin(deferredReplies.lendBuffer(channel.alloc()));
+            session.reply().useBuffer(deferredReplies.lendBuffer(channel.alloc()));
         }
         session.deliverMessages();
         updateReaderLimits();
@@ -428,7 +428,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
             long from = buffer.memoryAddress() + buffer.readerIndex();
             long end = buffer.memoryAddress() + buffer.writerIndex();
-            long to = Math.min(end, from + reader.knownBytes() + UNCHARGED_PARSE_BYTES_MAX);
+            long to = Math.min(end, from + reader.knownRequestBytes() + UNCHARGED_PARSE_BYTES_MAX);
             requests.clear();
             long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH_REQUESTS_MAX : 1);
             int complete = requests.count();
@@ -532,7 +532,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Charges the client for the heap memory that the arguments of an incomplete request use, because a request can
     /// have very many arguments.
     private void chargeArguments() {
-        long bytes = reader.heldBytes();
+        long bytes = reader.retainedHeapBytes();
         if (bytes != argumentHeapBytes) {
             try {
                 session.chargeHeap(bytes - argumentHeapBytes);

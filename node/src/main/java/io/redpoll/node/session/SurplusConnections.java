@@ -25,7 +25,7 @@ public final class SurplusConnections {
     private static final Pattern PEER_HANDSHAKE =
             Pattern.compile("(\\*[23]\r\n\\$4\r\nAUTH\r\n" + BULK_STRING_REGEX + "(?:"
                     + BULK_STRING_REGEX + ")?)?(?:" + Pattern.quote(PeerServer.UPGRADE_REQUEST) + "|"
-                    + Pattern.quote(PeerServer.REPLICATION_REQUEST) + ")");
+                    + Pattern.quote(PeerServer.REPLICATION_UPGRADE_REQUEST) + ")");
 
     /// Refuses each of the latest connections.
     private final Queue<Runnable> refusalTasks = new ArrayBlockingQueue<>(COUNT_MAX);

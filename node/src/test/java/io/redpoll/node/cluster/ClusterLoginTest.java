@@ -68,7 +68,7 @@ class ClusterLoginTest {
             client.ask("AUTH A");
             assertEquals("+OK", client.ask("CONFIG SET cluster-secret new second-cluster-secret \"\""));
             assertEquals("", heartbeats.next().getFailoverRefusal());
-            assertTrue(PeerErrors.isDenied(assertThrows(StatusRuntimeException.class, late::status)));
+            assertTrue(PeerErrors.isAccessDenied(assertThrows(StatusRuntimeException.class, late::status)));
         }
     }
 

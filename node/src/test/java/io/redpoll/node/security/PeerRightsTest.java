@@ -92,7 +92,9 @@ class PeerRightsTest {
                 var admin = new TestPeer(node.port(), "", "admin")) {
             var before = admin.status();
             assertEquals(
-                    List.of(), GrpcMethods.findAccessViolations(peer.channel, allowed, PeerErrors::isDenied), user);
+                    List.of(),
+                    GrpcMethods.findAccessViolations(peer.channel, allowed, PeerErrors::isAccessDenied),
+                    user);
             assertEquals(before, admin.status(), user);
         }
     }
@@ -190,7 +192,7 @@ class PeerRightsTest {
                     app.shard().status(withMap).getMap());
             try (var probe = new TestPeer(node.port(), "probe", "probe")) {
                 var _ = probe.status();
-                assertTrue(PeerErrors.isDenied(assertThrows(
+                assertTrue(PeerErrors.isAccessDenied(assertThrows(
                         StatusRuntimeException.class, () -> probe.shard().status(withMap))));
             }
         }

@@ -45,7 +45,7 @@ public record HostAndPort(String host, int port) {
     /// Returns this address.
     ///
     /// @throws IllegalArgumentException if the host is empty or the port is out of range
-    public HostAndPort requireComplete() {
+    public HostAndPort requireHostAndValidPort() {
         if (host.isEmpty() || port < 0 || port > PORT_MAX) {
             throw new IllegalArgumentException("no host and port: '" + host + "', " + port);
         }

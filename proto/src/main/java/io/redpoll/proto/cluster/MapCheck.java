@@ -19,7 +19,7 @@ public final class MapCheck {
     private static final int ENTRY_BYTES_MAX = 8 << 10;
 
     /// How much a shard's entry may grow for each node of the cluster, which may be its replica.
-    private static final int REPLICA_BYTES_MAX = 1 << 10;
+    private static final int SHARD_BYTES_PER_REPLICA_MAX = 1 << 10;
 
     public static final int SENTINELS_MAX = 128;
 
@@ -33,7 +33,7 @@ public final class MapCheck {
     /// @throws IllegalArgumentException with the reason if the map cannot be used
     public static long checkAndEstimateBytes(ClusterMap map) {
         long bytes = map.getSerializedSize() + ParsedSize.of(map);
-        boolean fits = bytes <= HeapBudget.PEERS.bytesMax() && hasFewEntries(map);
+        boolean fits = bytes <= HeapBudget.PEERS.bytesMax() && areEntryCountsWithinLimits(map);
         require(fits, "it is too large for the heap of this node");
         checkEntries(map);
         return bytes;
@@ -56,7 +56,7 @@ public final class MapCheck {
             checkSlots(shard.getMovedAwayList());
             checkSize(
                     shard.toBuilder().clearSlots().clearMovedAway().build(),
-                    2L * ENTRY_BYTES_MAX + (long) REPLICA_BYTES_MAX * map.getNodesCount());
+                    2L * ENTRY_BYTES_MAX + (long) SHARD_BYTES_PER_REPLICA_MAX * map.getNodesCount());
         }
         for (var transfer : map.getTransfersList()) {
             checkSlots(transfer.getSlotsList());
@@ -69,7 +69,7 @@ public final class MapCheck {
         map.getSentinelsList().forEach(sentinel -> checkSize(sentinel, ENTRY_BYTES_MAX));
     }
 
-    private static boolean hasFewEntries(ClusterMap map) {
+    private static boolean areEntryCountsWithinLimits(ClusterMap map) {
         return Math.max(map.getNodesCount(), map.getShardsCount())
                         <= HeapBudget.COMMANDS.bytesMax() / NODE_CONNECTION_BYTES
                 && map.getShardsList().stream()

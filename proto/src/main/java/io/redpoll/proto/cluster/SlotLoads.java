@@ -15,16 +15,16 @@ public final class SlotLoads {
     /// The total weight of all slots, for each of the three measures.
     private static final double WEIGHT_PER_MEASURE = 1e12;
 
-    private final long[] keys = new long[HashSlot.COUNT];
-    private final long[] bytes = new long[HashSlot.COUNT];
+    private final long[] keyCounts = new long[HashSlot.COUNT];
+    private final long[] byteCounts = new long[HashSlot.COUNT];
     private final double[] processorShares = new double[HashSlot.COUNT];
 
     /// Sets the load of a slot.
     ///
     /// @param processorShare the share of one processor core that its commands use: 0.5 is half a second per second
     public void set(int slot, long keyCount, long byteCount, double processorShare) {
-        keys[slot] = keyCount;
-        bytes[slot] = byteCount;
+        keyCounts[slot] = keyCount;
+        byteCounts[slot] = byteCount;
         processorShares[slot] = processorShare;
     }
 
@@ -33,21 +33,21 @@ public final class SlotLoads {
     }
 
     /// For each slot: the number of its keys.
-    public long[] keys() {
-        return keys.clone();
+    public long[] keyCounts() {
+        return keyCounts.clone();
     }
 
     /// For each slot: the size of its keys in bytes.
-    public long[] bytes() {
-        return bytes.clone();
+    public long[] byteCounts() {
+        return byteCounts.clone();
     }
 
     /// The weight of each slot: the mean of its shares of all keys, all bytes and all processor time, scaled to an
     /// integer.
     public long[] weights() {
         var weights = new long[HashSlot.COUNT];
-        addScaledShares(weights, slot -> keys[slot] + BASELINE_KEYS);
-        addScaledShares(weights, slot -> bytes[slot] + BASELINE_BYTES);
+        addScaledShares(weights, slot -> keyCounts[slot] + BASELINE_KEYS);
+        addScaledShares(weights, slot -> byteCounts[slot] + BASELINE_BYTES);
         addScaledShares(weights, slot -> processorShares[slot] + BASELINE_PROCESSOR_SHARE);
         return weights;
     }

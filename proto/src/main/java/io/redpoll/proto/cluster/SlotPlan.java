@@ -59,7 +59,7 @@ public record SlotPlan(List<Step> steps) {
 
     /// Gives all shards the same number of slots, with as few moves as possible.
     public static SlotPlan rebalance(List<ShardEntry> shards) {
-        return toReachSlotCounts(evenSlotCounts(shards));
+        return toReachSlotCounts(balancedSlotCounts(shards));
     }
 
     /// Gives all shards about the same weight, with few moves: see [WeightBalance].
@@ -78,13 +78,13 @@ public record SlotPlan(List<Step> steps) {
 
     /// Gives the slots of a shard to the others, so that these have about the same number.
     public static SlotPlan drainShard(ShardEntry shard, List<ShardEntry> others) {
-        var wanted = evenSlotCounts(others);
+        var wanted = balancedSlotCounts(others);
         wanted.put(shard, 0);
         return toReachSlotCounts(wanted);
     }
 
     /// The number of slots for each shard. If the slots cannot be divided equally, the largest shards get one more.
-    private static Map<ShardEntry, Integer> evenSlotCounts(List<ShardEntry> shards) {
+    private static Map<ShardEntry, Integer> balancedSlotCounts(List<ShardEntry> shards) {
         var sorted = new ArrayList<>(shards);
         sorted.sort(Comparator.comparingInt(SlotPlan::slotCount).reversed());
         var shares = new LinkedHashMap<ShardEntry, Integer>();

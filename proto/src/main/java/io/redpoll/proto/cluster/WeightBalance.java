@@ -16,22 +16,22 @@ import org.jspecify.annotations.Nullable;
 /// first, so that few moves are needed; then adjacent slots, so that ranges stay long.
 final class WeightBalance {
     /// No slots move between shards whose weights differ by less than this fraction of the mean.
-    private static final double TOLERANCE = 0.02;
+    private static final double TOLERATED_IMBALANCE_FRACTION = 0.02;
 
     /// A slot counts as heavy if fewer than this many slots of the same weight would balance the two shards.
     private static final int HEAVY_SLOT_DIVISOR = 20;
 
     private static final Comparator<Load> BY_WEIGHT = Comparator.comparingLong(load -> load.totalWeight);
 
-    private final List<Load> loads = new ArrayList<>();
+    private final List<Load> shardLoads = new ArrayList<>();
     private final long toleratedDifference;
 
     /// @param weights weight of each slot
     /// @param pinned slots that must not be moved
     WeightBalance(List<ShardEntry> shards, long[] weights, BitSet pinned) {
-        shards.forEach(shard -> loads.add(new Load(shard, weights, pinned)));
-        long all = loads.stream().mapToLong(load -> load.totalWeight).sum();
-        toleratedDifference = (long) (all * TOLERANCE / Math.max(1, shards.size()));
+        shards.forEach(shard -> shardLoads.add(new Load(shard, weights, pinned)));
+        long all = shardLoads.stream().mapToLong(load -> load.totalWeight).sum();
+        toleratedDifference = (long) (all * TOLERATED_IMBALANCE_FRACTION / Math.max(1, shards.size()));
     }
 
     List<Step> planSteps() {
@@ -44,9 +44,9 @@ final class WeightBalance {
 
     /// The next slot to move; null if no move would help.
     private @Nullable Step planNextStep() {
-        loads.sort(BY_WEIGHT);
-        var lightest = loads.isEmpty() ? null : loads.getFirst();
-        for (var source : loads.reversed()) {
+        shardLoads.sort(BY_WEIGHT);
+        var lightest = shardLoads.isEmpty() ? null : shardLoads.getFirst();
+        for (var source : shardLoads.reversed()) {
             if (lightest == null || source.totalWeight - lightest.totalWeight <= toleratedDifference) {
                 return null;
             }

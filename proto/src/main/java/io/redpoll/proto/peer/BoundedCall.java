@@ -43,15 +43,15 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             Set.of("redpoll.shard.Replication/Stream", "redpoll.shard.Shard/Agree", "redpoll.shard.Shard/Watch");
 
     /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
-    private static final int PREPAID_BYTES = 2 << 10;
+    private static final int PRECHARGED_BYTES = 2 << 10;
 
     /// From this size on, gRPC reports when it has sent a reply of a stream. [UnsentFrames] charges smaller ones.
     private static final int LARGE_REPLY_BYTES = 32 << 10;
 
     /// How long a call waits for others to release their memory.
-    private static final int WAIT_MS_MAX = 1_000;
+    private static final int MEMORY_WAIT_MS_MAX = 1_000;
 
-    private static final int RETRY_MS = 10;
+    private static final int MEMORY_RETRY_INTERVAL_MS = 10;
 
     private static final Status NO_MEMORY_STATUS =
             Status.RESOURCE_EXHAUSTED.withDescription("there is no memory for a reply");
@@ -59,7 +59,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     private static final Logger LOG = Logger.getLogger(BoundedCall.class.getName());
 
     private final PeerConnection connection = PeerConnection.current();
-    private final PeerMemory.Usage usage = connection.usage();
+    private final PeerMemory.Usage memoryUsage = connection.memoryUsage();
     private final AtomicLong unsentOverheadBytes = new AtomicLong();
     private final MethodDescriptor<Q, R> method;
     private final Replies replies;
@@ -71,7 +71,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// The size of the large replies that wait in buffers; negative after the call.
     private final AtomicLong bufferedReplyBytes = new AtomicLong();
 
-    private long requestBytes;
+    private long chargedRequestBytes;
     private boolean isFirstRequest = true;
     private boolean isRefused;
 
@@ -84,7 +84,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         method = definition.getMethodDescriptor();
         isReplication = method.getFullMethodName().equals("redpoll.shard.Replication/Stream");
         serviceListener = definition.getServerCallHandler().startCall(replies, headers);
-        usage.beginCall();
+        memoryUsage.beginCall();
     }
 
     @Override
@@ -95,7 +95,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             awaitRoomOrEndCall();
         }
         isFirstRequest = false;
-        long before = requestBytes;
+        long before = chargedRequestBytes;
         try {
             if (!isRefused && !isClosedByService) {
                 serviceListener.onMessage(parse(encoded));
@@ -134,31 +134,31 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     }
 
     private void chargeRequestBytes(long bytes) throws IOException {
-        if (bytes <= PREPAID_BYTES) {
+        if (bytes <= PRECHARGED_BYTES) {
             return;
         }
         boolean isRetained = RETAINED_REQUEST_METHODS.contains(method.getFullMethodName());
-        if (requestBytes + bytes > HeapBudget.PEERS.bytesMax()
+        if (chargedRequestBytes + bytes > HeapBudget.PEERS.bytesMax()
                 || (isRetained && bytes > ParsedSize.RETAINED_BYTES_MAX)) {
             throw new IOException("it is too large for the heap");
         }
-        for (int waitedMs = 0; !usage.tryChargeMessage(bytes); waitedMs += RETRY_MS) {
-            if (usage.isClosed()) {
+        for (int waitedMs = 0; !memoryUsage.tryChargeMessage(bytes); waitedMs += MEMORY_RETRY_INTERVAL_MS) {
+            if (memoryUsage.isClosed()) {
                 throw new IOException("the connection is closed");
             }
-            if (waitedMs >= WAIT_MS_MAX || !Thread.currentThread().isVirtual()) {
-                usage.makeRoomForMessages();
+            if (waitedMs >= MEMORY_WAIT_MS_MAX || !Thread.currentThread().isVirtual()) {
+                memoryUsage.makeRoomForMessages();
                 throw new IOException("the heap has no room for it");
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(MEMORY_RETRY_INTERVAL_MS));
         }
-        requestBytes += bytes;
+        chargedRequestBytes += bytes;
     }
 
     private void releaseRequestBytesDownTo(long bytes) {
-        if (requestBytes > bytes) {
-            usage.releaseMessage(requestBytes - bytes);
-            requestBytes = bytes;
+        if (chargedRequestBytes > bytes) {
+            memoryUsage.releaseMessage(chargedRequestBytes - bytes);
+            chargedRequestBytes = bytes;
         }
     }
 
@@ -166,15 +166,17 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// the event loops free them. The wait comes before the service runs, because a reply may take much heap.
     /// If the peer has left, the service does not run, so that its queued calls cause no more work.
     private void awaitRoomOrEndCall() {
-        for (int waitedMs = 0; Thread.currentThread().isVirtual() && usage.mustWaitForRoom(); waitedMs += RETRY_MS) {
-            if (waitedMs >= WAIT_MS_MAX) {
+        for (int waitedMs = 0;
+                Thread.currentThread().isVirtual() && memoryUsage.mustWaitForRoom();
+                waitedMs += MEMORY_RETRY_INTERVAL_MS) {
+            if (waitedMs >= MEMORY_WAIT_MS_MAX) {
                 isRefused = true;
                 replies.closeOnce(NO_MEMORY_STATUS, new Metadata());
                 return;
             }
-            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(RETRY_MS));
+            LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(MEMORY_RETRY_INTERVAL_MS));
         }
-        isRefused |= usage.isClosed();
+        isRefused |= memoryUsage.isClosed();
     }
 
     @Override
@@ -194,9 +196,9 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     @Override
     public void onReady() {
         if (replies.isReady() && bufferedReplyBytes.get() > 0) {
-            usage.charge(0, -bufferedReplyBytes.getAndSet(0));
+            memoryUsage.charge(0, -bufferedReplyBytes.getAndSet(0));
         }
-        releaseUnsent();
+        releaseUnsentOverhead();
         try {
             serviceListener.onReady();
         } catch (RuntimeException thrown) {
@@ -206,32 +208,32 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @Override
     public void onCancel() {
-        releaseAll().onCancel();
+        releaseChargesAndListener().onCancel();
     }
 
     /// A call that has [failed][#failCall] is complete, too. The service must then clean up.
     @Override
     public void onComplete() {
         if (isClosedByService) {
-            releaseAll().onComplete();
+            releaseChargesAndListener().onComplete();
         } else {
             onCancel();
         }
     }
 
     /// @return the service, for its last callback
-    private ServerCall.Listener<Q> releaseAll() {
-        usage.endCall();
+    private ServerCall.Listener<Q> releaseChargesAndListener() {
+        memoryUsage.endCall();
         releaseRequestBytesDownTo(0);
-        releaseUnsent();
-        usage.charge(0, -bufferedReplyBytes.getAndSet(Long.MIN_VALUE));
+        releaseUnsentOverhead();
+        memoryUsage.charge(0, -bufferedReplyBytes.getAndSet(Long.MIN_VALUE));
         var former = serviceListener;
         serviceListener = new EndedCall<>();
         return former;
     }
 
-    private void releaseUnsent() {
-        usage.charge(-unsentOverheadBytes.getAndSet(0), 0);
+    private void releaseUnsentOverhead() {
+        memoryUsage.charge(-unsentOverheadBytes.getAndSet(0), 0);
     }
 
     private static final class EndedCall<Q> extends ServerCall.Listener<Q> {}
@@ -263,20 +265,20 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             // The replication service limits its buffers itself.
             int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
             // UnsentFrames charges a reply, too, but only when the event loop gets to it.
-            int bytesMin = method.getType().serverSendsOneMessage() ? PREPAID_BYTES : LARGE_REPLY_BYTES;
-            if (bytes >= bytesMin && usage.mustDropReplies()) {
+            int bytesMin = method.getType().serverSendsOneMessage() ? PRECHARGED_BYTES : LARGE_REPLY_BYTES;
+            if (bytes >= bytesMin && memoryUsage.mustDropReplies()) {
                 closeOnce(NO_MEMORY_STATUS, new Metadata());
                 return;
             }
             if (bytes >= bytesMin && bufferedReplyBytes.getAndAdd(bytes) >= 0) {
-                usage.charge(0, bytes);
-                if (usage.isClosed()) {
+                memoryUsage.charge(0, bytes);
+                if (memoryUsage.isClosed()) {
                     return;
                 }
             }
             if (!isReady() && !isCancelled()) {
                 unsentOverheadBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
-                usage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
+                memoryUsage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
             }
             synchronized (this) {
                 if (!hasEnded) {

@@ -28,7 +28,7 @@ final class BoundedRequests implements ClientInterceptor {
     /// By service, so that nodes which do not read cannot hold up the entries of Raft.
     private static final Map<String, AtomicLong> USED_BYTES_BY_SERVICE = new ConcurrentHashMap<>();
 
-    private static final Status REFUSAL =
+    private static final Status REFUSAL_STATUS =
             Status.RESOURCE_EXHAUSTED.withDescription("too many large requests are in progress");
 
     @Override
@@ -63,7 +63,7 @@ final class BoundedRequests implements ClientInterceptor {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
                     releaseBytes();
-                    super.onClose(isRefused ? REFUSAL : status, trailers);
+                    super.onClose(isRefused ? REFUSAL_STATUS : status, trailers);
                 }
             };
             super.start(releasing, headers);
@@ -74,7 +74,7 @@ final class BoundedRequests implements ClientInterceptor {
             int bytes = request instanceof MessageLite message ? message.getSerializedSize() : 0;
             isRefused = bytes > UNCOUNTED_BYTES_MAX && !tryReserveBytes(bytes);
             if (isRefused) {
-                cancel(REFUSAL.getDescription(), null);
+                cancel(REFUSAL_STATUS.getDescription(), null);
             } else {
                 super.sendMessage(request);
             }

@@ -50,7 +50,7 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
         var end = streams.newestStreamEndTask();
         // A cancelled call may still have its thread and its connection, so these have a limit of their own.
         if ((long) THREAD_BYTES * threadCount.get() + memory.closedConnectionBytes() > memory.bytesMax()) {
-            streams.usage().evict();
+            streams.memoryUsage().evict();
         }
         return new ServerStreamTracer() {
             @Override
@@ -63,10 +63,10 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     @Override
     public void execute(Runnable task) {
         threadCount.incrementAndGet();
-        threadFactory.newThread(() -> run(task)).start();
+        threadFactory.newThread(() -> runAndCountThreadExit(task)).start();
     }
 
-    private void run(Runnable task) {
+    private void runAndCountThreadExit(Runnable task) {
         try {
             task.run();
         } finally {

@@ -12,16 +12,16 @@ import java.util.Set;
 /// event loop.
 final class ClosedStreams extends Http2ConnectionAdapter {
     private final Http2RemoteFlowController flowControl;
-    private final PeerMemory.Usage usage;
+    private final PeerMemory.Usage memoryUsage;
 
     /// Netty's own set cannot be visited while it closes a stream.
     private final Set<Http2Stream> openStreams = new LinkedHashSet<>();
 
     private long chargedBytes;
 
-    private ClosedStreams(Http2RemoteFlowController flowControl, PeerMemory.Usage usage) {
+    private ClosedStreams(Http2RemoteFlowController flowControl, PeerMemory.Usage memoryUsage) {
         this.flowControl = flowControl;
-        this.usage = usage;
+        this.memoryUsage = memoryUsage;
     }
 
     static void install(Http2Connection connection, PeerMemory.Usage usage) {
@@ -39,6 +39,6 @@ final class ClosedStreams extends Http2ConnectionAdapter {
         long moreBytes =
                 openStreams.stream().anyMatch(flowControl::hasFlowControlled) ? PeerMemory.CALL_BYTES : -chargedBytes;
         chargedBytes += moreBytes;
-        usage.charge(moreBytes, 0);
+        memoryUsage.charge(moreBytes, 0);
     }
 }

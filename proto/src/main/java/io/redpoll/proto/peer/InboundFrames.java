@@ -40,7 +40,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     private static final int HEAP_FRAME_BYTES_MAX = 128;
 
     /// gRPC may hold this many frames, and one more for each [#AVERAGE_FRAME_BYTES_MIN] in them.
-    private static final int SMALL_FRAMES_MAX = 48;
+    private static final int HELD_SMALL_FRAMES_MAX = 48;
 
     private static final int AVERAGE_FRAME_BYTES_MIN = 4 << 10;
 
@@ -54,7 +54,7 @@ final class InboundFrames extends ChannelDuplexHandler {
     static final int COPYABLE_FRAMES_MAX = 900;
 
     /// gRPC may queue a task for each frame, and these tasks are not charged.
-    static final int FRAMES_PER_TURN_MAX = 32;
+    static final int SERVER_FRAMES_PER_TURN_MAX = 32;
 
     /// One turn of a connection could otherwise have over 100,000 frames, and delay the others for 20 ms.
     static final int CLIENT_FRAMES_PER_TURN_MAX = 1_024;
@@ -71,24 +71,24 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// A type of frames that is not defined, so that the peer must ignore them (RFC 9113, section 5.5).
     private static final int PROBE_FRAME_TYPE = 0xbb;
 
-    private final PeerMemory.Usage usage;
-    private final boolean isPeerServer;
+    private final PeerMemory.Usage memoryUsage;
+    private final boolean isOutgoingConnection;
     private final int framesPerTurnMax;
     private final InboundStreams streams;
 
     /// How many bytes the frames that gRPC holds lack to reach the average.
-    private final AtomicLong shortfallBytes = new AtomicLong();
+    private final AtomicLong bytesBelowAverageMin = new AtomicLong();
 
     /// How many of the frames that gRPC holds it may still copy.
-    private final AtomicInteger copyableFrames = new AtomicInteger();
+    private final AtomicInteger copyableFrameCount = new AtomicInteger();
 
     /// The charge of the large frame that gRPC gets just now.
     private @Nullable FrameCharge currentLargeFrameCharge;
 
-    private final AtomicBoolean isPaused = new AtomicBoolean();
+    private final AtomicBoolean isReadingPaused = new AtomicBoolean();
     private ByteBuf unreadBuffer = Unpooled.EMPTY_BUFFER;
     private @Nullable Future<?> nextProbe;
-    private boolean hasPreface;
+    private boolean hasReadPreface;
     private boolean hasUnsentFramesHandler;
     private int framesSinceYield;
     private int callsSinceYield;
@@ -103,24 +103,24 @@ final class InboundFrames extends ChannelDuplexHandler {
     private long queuedHeapBytes;
     private long queuedNativeBytes;
 
-    InboundFrames(PeerMemory.Usage usage) {
-        this(usage, false, CLIENT_FRAMES_PER_TURN_MAX);
+    InboundFrames(PeerMemory.Usage memoryUsage) {
+        this(memoryUsage, false, CLIENT_FRAMES_PER_TURN_MAX);
     }
 
-    private InboundFrames(PeerMemory.Usage usage, boolean isPeerServer, int framesPerTurnMax) {
-        this.usage = usage;
-        this.isPeerServer = isPeerServer;
+    private InboundFrames(PeerMemory.Usage memoryUsage, boolean isOutgoingConnection, int framesPerTurnMax) {
+        this.memoryUsage = memoryUsage;
+        this.isOutgoingConnection = isOutgoingConnection;
         this.framesPerTurnMax = framesPerTurnMax;
-        this.streams = new InboundStreams(usage, isPeerServer);
-        this.hasPreface = isPeerServer;
+        this.streams = new InboundStreams(memoryUsage, isOutgoingConnection);
+        this.hasReadPreface = isOutgoingConnection;
     }
 
     /// For an outgoing connection: a server sends only frames.
     ///
-    /// @param yieldsToTasks whether the loop's tasks run after each [#FRAMES_PER_TURN_MAX] frames. Frames that
-    ///     wait for them are lost if the connection ends
+    /// @param yieldsToTasks whether the loop's tasks run after each [#SERVER_FRAMES_PER_TURN_MAX] frames. Frames
+    ///     that wait for them are lost if the connection ends
     static InboundFrames forOutgoingConnection(PeerMemory.Usage usage, boolean yieldsToTasks) {
-        return new InboundFrames(usage, true, yieldsToTasks ? FRAMES_PER_TURN_MAX : Integer.MAX_VALUE);
+        return new InboundFrames(usage, true, yieldsToTasks ? SERVER_FRAMES_PER_TURN_MAX : Integer.MAX_VALUE);
     }
 
     @Override
@@ -132,24 +132,27 @@ final class InboundFrames extends ChannelDuplexHandler {
     public void channelRead(ChannelHandlerContext context, Object message) {
         var received = (ByteBuf) message;
         MemoryCeiling.measureIfDue();
-        if (!usage.isClosed()) {
+        if (!memoryUsage.isClosed()) {
             if (!unreadBuffer.isReadable()) {
                 unreadBuffer = context.alloc().directBuffer(received.readableBytes());
             }
             unreadBuffer.discardSomeReadBytes().writeBytes(received);
         }
         received.release();
-        passFrames(context);
+        passFramesToGrpc(context);
         var grpc = hasUnsentFramesHandler ? null : context.pipeline().context(Http2ConnectionHandler.class);
         if (grpc != null) {
             hasUnsentFramesHandler = true;
-            context.pipeline().addLast(new UnsentFrames(usage, grpc));
+            context.pipeline().addLast(new UnsentFrames(memoryUsage, grpc));
         }
     }
 
-    private void passFrames(ChannelHandlerContext context) {
-        while (unreadBuffer.readableBytes() >= HEADER_BYTES && !usage.isClosed() && !isYielding() && !shouldPause()) {
-            int length = hasPreface
+    private void passFramesToGrpc(ChannelHandlerContext context) {
+        while (unreadBuffer.readableBytes() >= HEADER_BYTES
+                && !memoryUsage.isClosed()
+                && !mustYield()
+                && !shouldPause()) {
+            int length = hasReadPreface
                     ? HEADER_BYTES + unreadBuffer.getUnsignedMedium(unreadBuffer.readerIndex())
                     : PREFACE_BYTES;
             if (length > FRAME_BYTES_MAX) {
@@ -160,39 +163,39 @@ final class InboundFrames extends ChannelDuplexHandler {
                 break;
             }
             int lastId = streams.newestStreamId();
-            if (hasPreface && !streams.tryAcceptFrame(unreadBuffer)) {
+            if (hasReadPreface && !streams.tryAcceptFrame(unreadBuffer)) {
                 context.close();
                 break;
             }
-            hasPreface = true;
-            passFrame(context, length);
+            hasReadPreface = true;
+            passFrameToGrpc(context, length);
             if (unflushedWrites > UNCHARGED_WRITES_MAX) {
                 chargeQueues(context);
             }
             framesSinceYield++;
             callsSinceYield += streams.newestStreamId() == lastId ? 0 : 1;
-            if (isYielding()) {
+            if (mustYield()) {
                 // With execute(), Netty would run these tasks for up to a second before any timer or socket.
                 var _ = context.executor().schedule(() -> resumeReading(context), 0, TimeUnit.NANOSECONDS);
             }
         }
         if (!unreadBuffer.isReadable()) {
-            releaseUnread();
+            releaseUnreadBuffer();
         }
-        context.channel().config().setAutoRead(!isPaused.get() && !isYielding());
+        context.channel().config().setAutoRead(!isReadingPaused.get() && !mustYield());
         scheduleProbeIfPaused(context);
     }
 
     /// A server gets no probes, because a replica must read the last writes of a master that has crashed.
     private void scheduleProbeIfPaused(ChannelHandlerContext context) {
-        if (isPaused.get() && !isPeerServer && nextProbe == null && !context.isRemoved()) {
+        if (isReadingPaused.get() && !isOutgoingConnection && nextProbe == null && !context.isRemoved()) {
             nextProbe = context.executor().schedule(() -> sendProbe(context), PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
         }
     }
 
     /// A socket that is not read reports neither its end nor an error. Writing to it does, and closes the channel.
     private void sendProbe(ChannelHandlerContext context) {
-        if (!isPaused.get()) {
+        if (!isReadingPaused.get()) {
             nextProbe = null;
             return;
         }
@@ -208,7 +211,7 @@ final class InboundFrames extends ChannelDuplexHandler {
         });
     }
 
-    private void passFrame(ChannelHandlerContext context, int length) {
+    private void passFrameToGrpc(ChannelHandlerContext context, int length) {
         var charge = new FrameCharge(context, length);
         var frame =
                 allocateFrame(context, charge).writeBytes(unreadBuffer, length).retain(); // its charge may still grow
@@ -220,11 +223,11 @@ final class InboundFrames extends ChannelDuplexHandler {
             frame.release();
         }
         if (charge.copiedBytes > 0) {
-            usage.recordFrameCopy(charge.copiedBytes);
+            memoryUsage.recordFrameCopy(charge.copiedBytes);
         }
     }
 
-    private boolean isYielding() {
+    private boolean mustYield() {
         return framesSinceYield == framesPerTurnMax || callsSinceYield == CALLS_PER_TURN_MAX;
     }
 
@@ -235,22 +238,22 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private void resumeReading(ChannelHandlerContext context) {
         beginTurn();
-        passFrames(context);
+        passFramesToGrpc(context);
         channelReadComplete(context);
     }
 
     /// Sets the flag before the check, so that a thread that releases a frame at the same time cannot miss it.
     private boolean shouldPause() {
         if (grpcHoldsTooManyFrames()) {
-            isPaused.set(true);
-            return grpcHoldsTooManyFrames() || !isPaused.compareAndSet(true, false);
+            isReadingPaused.set(true);
+            return grpcHoldsTooManyFrames() || !isReadingPaused.compareAndSet(true, false);
         }
         return false;
     }
 
     private boolean grpcHoldsTooManyFrames() {
-        return shortfallBytes.get() > SMALL_FRAMES_MAX * AVERAGE_FRAME_BYTES_MIN
-                || copyableFrames.get() >= COPYABLE_FRAMES_MAX;
+        return bytesBelowAverageMin.get() > HELD_SMALL_FRAMES_MAX * AVERAGE_FRAME_BYTES_MIN
+                || copyableFrameCount.get() >= COPYABLE_FRAMES_MAX;
     }
 
     private static ByteBuf allocateFrame(ChannelHandlerContext context, FrameCharge charge) {
@@ -278,40 +281,40 @@ final class InboundFrames extends ChannelDuplexHandler {
         private final ChannelHandlerContext context;
         private final int length;
         private int heapBytes = BUFFER_OVERHEAD_BYTES;
-        private int ownShortfallBytes;
+        private int ownBytesBelowAverageMin;
         private int copiedBytes;
 
         FrameCharge(ChannelHandlerContext context, int length) {
             this.context = context;
             this.length = length;
-            ownShortfallBytes = AVERAGE_FRAME_BYTES_MIN - length;
-            shortfallBytes.addAndGet(ownShortfallBytes);
-            if (isCopyable()) {
-                copyableFrames.incrementAndGet();
+            ownBytesBelowAverageMin = AVERAGE_FRAME_BYTES_MIN - length;
+            bytesBelowAverageMin.addAndGet(ownBytesBelowAverageMin);
+            if (mayBeCopiedByGrpc()) {
+                copyableFrameCount.incrementAndGet();
             }
-            usage.charge(heapBytes, length);
+            memoryUsage.charge(heapBytes, length);
         }
 
-        private boolean isCopyable() {
+        private boolean mayBeCopiedByGrpc() {
             return length <= COPIED_FRAME_BYTES_MAX;
         }
 
         /// Called on any thread.
         void release() {
-            if (isCopyable()) {
-                copyableFrames.decrementAndGet();
+            if (mayBeCopiedByGrpc()) {
+                copyableFrameCount.decrementAndGet();
             }
-            var large = isCopyable() && context.executor().inEventLoop() ? currentLargeFrameCharge : null;
+            var large = mayBeCopiedByGrpc() && context.executor().inEventLoop() ? currentLargeFrameCharge : null;
             if (large != null) {
                 large.heapBytes += heapBytes + length - BUFFER_OVERHEAD_BYTES;
-                large.ownShortfallBytes += ownShortfallBytes;
+                large.ownBytesBelowAverageMin += ownBytesBelowAverageMin;
                 large.copiedBytes += length;
-                usage.charge(length - BUFFER_OVERHEAD_BYTES, -length);
+                memoryUsage.charge(length - BUFFER_OVERHEAD_BYTES, -length);
             } else {
-                shortfallBytes.addAndGet(-ownShortfallBytes);
-                usage.charge(-heapBytes, -length);
+                bytesBelowAverageMin.addAndGet(-ownBytesBelowAverageMin);
+                memoryUsage.charge(-heapBytes, -length);
             }
-            if (!usage.isClosed() && !grpcHoldsTooManyFrames() && isPaused.compareAndSet(true, false)) {
+            if (!memoryUsage.isClosed() && !grpcHoldsTooManyFrames() && isReadingPaused.compareAndSet(true, false)) {
                 context.executor().execute(() -> resumeReading(context));
             }
         }
@@ -319,7 +322,7 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        if (!isYielding()) { // the tasks run before the next read
+        if (!mustYield()) { // the tasks run before the next read
             beginTurn();
         }
         context.fireChannelReadComplete();
@@ -334,7 +337,7 @@ final class InboundFrames extends ChannelDuplexHandler {
                     (long) Math.max(unsent.size() + unflushedWrites, pendingTlsWritesPeak) * BUFFER_OVERHEAD_BYTES;
             pendingTlsWritesPeak = pendingTlsWrites;
             long nativeBytes = unsent.totalPendingWriteBytes() + unreadBuffer.capacity();
-            usage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
+            memoryUsage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
             queuedHeapBytes = heapBytes;
             queuedNativeBytes = nativeBytes;
         }
@@ -370,10 +373,10 @@ final class InboundFrames extends ChannelDuplexHandler {
         if (nextProbe != null) {
             nextProbe.cancel(false);
         }
-        releaseUnread();
+        releaseUnreadBuffer();
     }
 
-    private void releaseUnread() {
+    private void releaseUnreadBuffer() {
         unreadBuffer.release();
         unreadBuffer = Unpooled.EMPTY_BUFFER;
     }

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Runs on the connection's event loop.
 final class InboundStreams {
     // RFC 9113, sections 4.1 and 6.
-    private static final int TYPE_OFFSET = 3;
+    private static final int FRAME_TYPE_OFFSET = 3;
     private static final int STREAM_ID_OFFSET = 5;
     private static final int HEADERS = 1;
     private static final int SETTINGS = 4;
@@ -22,20 +22,20 @@ final class InboundStreams {
     /// Netty keeps each change of the header table's size. gRPC sends further settings only to enlarge its window.
     private static final int SETTINGS_FRAMES_MAX = 256;
 
-    private final PeerMemory.Usage usage;
-    private final boolean isPeerServer;
+    private final PeerMemory.Usage memoryUsage;
+    private final boolean isOutgoingConnection;
 
     private int settingsFrameCount;
     private int newestStreamId;
     private Runnable newestStreamEndTask = () -> {};
 
-    InboundStreams(PeerMemory.Usage usage, boolean isPeerServer) {
-        this.usage = usage;
-        this.isPeerServer = isPeerServer;
+    InboundStreams(PeerMemory.Usage memoryUsage, boolean isOutgoingConnection) {
+        this.memoryUsage = memoryUsage;
+        this.isOutgoingConnection = isOutgoingConnection;
     }
 
-    PeerMemory.Usage usage() {
-        return usage;
+    PeerMemory.Usage memoryUsage() {
+        return memoryUsage;
     }
 
     /// The ID of the newest stream that the peer has opened; 0 for none.
@@ -53,7 +53,7 @@ final class InboundStreams {
     /// @return false if gRPC never sends it: its servers open no streams, and its clients send no trailers
     boolean tryAcceptFrame(ByteBuf frame) {
         int at = frame.readerIndex();
-        int type = frame.getByte(at + TYPE_OFFSET);
+        int type = frame.getByte(at + FRAME_TYPE_OFFSET);
         int id = frame.getInt(at + STREAM_ID_OFFSET) & Integer.MAX_VALUE;
         if (type == GOAWAY && frame.getUnsignedMedium(at) > GOAWAY_BYTES_MAX) {
             return false;
@@ -61,22 +61,22 @@ final class InboundStreams {
         if (type == SETTINGS) {
             return ++settingsFrameCount <= SETTINGS_FRAMES_MAX;
         }
-        if (isPeerServer) {
+        if (isOutgoingConnection) {
             return type == HEADERS ? id % 2 == 1 : type != PUSH_PROMISE;
         }
         if (type == HEADERS) {
             if (id <= newestStreamId) {
                 return false;
             }
-            begin(id);
+            chargeNewStream(id);
         }
         return true;
     }
 
-    private void begin(int id) {
+    private void chargeNewStream(int id) {
         var holders = new AtomicInteger(2);
         newestStreamId = id;
-        newestStreamEndTask = () -> usage.charge(holders.decrementAndGet() == 0 ? -PeerMemory.CALL_BYTES : 0, 0);
-        usage.charge(PeerMemory.CALL_BYTES, 0);
+        newestStreamEndTask = () -> memoryUsage.charge(holders.decrementAndGet() == 0 ? -PeerMemory.CALL_BYTES : 0, 0);
+        memoryUsage.charge(PeerMemory.CALL_BYTES, 0);
     }
 }

@@ -35,7 +35,7 @@ final class MessageParser {
         // A field that points into the encoded message keeps all of it. An unknown field can be in any part that the
         // receiver keeps, such as a cluster map. So the fields of such a message are copies.
         boolean isCopied = size.hasUnknownBytesField();
-        charges.charge(size.objectBytes() + (isCopied ? size.dataBytes() : 0));
+        charges.charge(size.objectBytes() + (isCopied ? size.bytesFieldsLength() : 0));
         var in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
         in.enableAliasing(!isCopied);
         return marshaller.getMessageClass().cast(prototype.getParserForType().parseFrom(in));

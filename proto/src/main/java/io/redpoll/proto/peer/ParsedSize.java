@@ -16,7 +16,7 @@ public final class ParsedSize {
     private static final int UNKNOWN_FIELD_BYTES = 512;
 
     private final long objectBytes;
-    private long dataBytes;
+    private long bytesFieldsLength;
     private boolean hasUnknownBytesField;
 
     /// Reads the whole message: see [#of(Descriptor, CodedInputStream)].
@@ -46,8 +46,8 @@ public final class ParsedSize {
     }
 
     /// The length of all fields of type `bytes`, which [#objectBytes] does not include.
-    long dataBytes() {
-        return dataBytes;
+    long bytesFieldsLength() {
+        return bytesFieldsLength;
     }
 
     /// Whether the message has an unknown field, at any depth, that protobuf keeps like a field of type `bytes`.
@@ -76,7 +76,7 @@ public final class ParsedSize {
                 long length = skipField(in, tag);
                 bytes += field.isRepeated() || wireType == WireFormat.WIRETYPE_LENGTH_DELIMITED ? OBJECT_BYTES : 0;
                 bytes += field.getType() == FieldDescriptor.Type.STRING ? 2 * length : 0;
-                dataBytes += field.getType() == FieldDescriptor.Type.BYTES ? length : 0;
+                bytesFieldsLength += field.getType() == FieldDescriptor.Type.BYTES ? length : 0;
             }
         }
         return bytes;

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 /// [PeerErrors] explains the failures.
 public final class PeerChannels {
     /// The buffers of all outgoing connections.
-    private static final PeerMemory MEMORY = new PeerMemory(HeapBudget.PEERS.bytesMax());
+    private static final PeerMemory OUTGOING_MEMORY = new PeerMemory(HeapBudget.PEERS.bytesMax());
 
     /// gRPC keeps the requests of a call for a retry until the first reply, in objects that are far larger than they.
     private static final int RETRY_BUFFER_BYTES_MAX = 4 << 10;
@@ -48,28 +48,28 @@ public final class PeerChannels {
     /// Linux doubles this to its usual first size, and then keeps it. Otherwise each server could make it megabytes.
     private static final int RECEIVE_BUFFER_BYTES = 64 << 10;
 
-    private final boolean isBounded;
+    private final boolean hasMemoryLimits;
     private final Supplier<PeerLogin> login;
-    private final Supplier<@Nullable SslContext> tls;
+    private final Supplier<@Nullable SslContext> tlsContext;
     private final Function<String, HostLookups> lookups;
     private final Consumer<ChannelPipeline> handlersBeforeTls;
 
     /// Both suppliers are called for each new connection.
     ///
-    /// @param tls returns null if connections do not use TLS
-    public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tls) {
-        this(login, tls, _ -> HostLookups.FOR_KNOWN_HOSTS, _ -> {}, true);
+    /// @param tlsContext returns null if connections do not use TLS
+    public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tlsContext) {
+        this(login, tlsContext, _ -> HostLookups.FOR_KNOWN_HOSTS, _ -> {}, true);
     }
 
     private PeerChannels(
             Supplier<PeerLogin> login,
-            Supplier<@Nullable SslContext> tls,
+            Supplier<@Nullable SslContext> tlsContext,
             Function<String, HostLookups> lookups,
             Consumer<ChannelPipeline> handlersBeforeTls,
-            boolean isBounded) {
-        this.isBounded = isBounded;
+            boolean hasMemoryLimits) {
+        this.hasMemoryLimits = hasMemoryLimits;
         this.login = login;
-        this.tls = tls;
+        this.tlsContext = tlsContext;
         this.lookups = lookups;
         this.handlersBeforeTls = handlersBeforeTls;
     }
@@ -81,22 +81,23 @@ public final class PeerChannels {
 
     /// Channels with the same TLS settings and another login.
     public PeerChannels withLogin(PeerLogin other) {
-        return new PeerChannels(() -> other, tls, lookups, handlersBeforeTls, isBounded);
+        return new PeerChannels(() -> other, tlsContext, lookups, handlersBeforeTls, hasMemoryLimits);
     }
 
     /// Channels that choose the lookups for their host each time that they resolve it. The default is for members.
     public PeerChannels withHostLookups(Function<String, HostLookups> lookupsByHost) {
-        return new PeerChannels(login, tls, lookupsByHost, handlersBeforeTls, isBounded);
+        return new PeerChannels(login, tlsContext, lookupsByHost, handlersBeforeTls, hasMemoryLimits);
     }
 
     /// Channels whose encrypted connections get a new handler before those for TLS.
     public PeerChannels withHandlerBeforeTls(Supplier<ChannelHandler> handlers) {
-        return new PeerChannels(login, tls, lookups, pipeline -> pipeline.addLast(handlers.get()), isBounded);
+        return new PeerChannels(
+                login, tlsContext, lookups, pipeline -> pipeline.addLast(handlers.get()), hasMemoryLimits);
     }
 
     /// Channels without memory limits, for a tool that receives the data of many nodes at once.
     public PeerChannels withoutMemoryLimits() {
-        return new PeerChannels(login, tls, lookups, handlersBeforeTls, false);
+        return new PeerChannels(login, tlsContext, lookups, handlersBeforeTls, false);
     }
 
     /// The login of new connections.
@@ -106,7 +107,7 @@ public final class PeerChannels {
 
     /// Whether new connections use TLS.
     public boolean usesTls() {
-        return tls.get() != null;
+        return tlsContext.get() != null;
     }
 
     /// A builder for a channel to a node.
@@ -116,15 +117,15 @@ public final class PeerChannels {
 
     /// A builder for a channel to a port for clients. The caller must not change its channel type.
     public NettyChannelBuilder builderFor(String host, int port) {
-        var builder = builderForData(host, port);
-        return isBounded && MemoryCeiling.COUNTS_SOCKETS
+        var builder = builderForMasterData(host, port);
+        return hasMemoryLimits && MemoryCeiling.COUNTS_SOCKETS
                 ? builder.withOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
                 : builder;
     }
 
     /// Like [#builderFor(String, int)], for a channel that receives a master's data. The kernel may enlarge its
     /// buffer.
-    public NettyChannelBuilder builderForData(String host, int port) {
+    public NettyChannelBuilder builderForMasterData(String host, int port) {
         return newBuilder(host, port, PeerServer.UPGRADE_REQUEST);
     }
 
@@ -133,14 +134,14 @@ public final class PeerChannels {
         return PeerLoops.SHARED.next();
     }
 
-    /// Like [#builderForData], for a channel that carries only the replication stream.
+    /// Like [#builderForMasterData], for a channel that carries only the replication stream.
     public NettyChannelBuilder builderForReplication(String host, int port) {
-        return newBuilder(host, port, PeerServer.REPLICATION_REQUEST);
+        return newBuilder(host, port, PeerServer.REPLICATION_UPGRADE_REQUEST);
     }
 
     private NettyChannelBuilder newBuilder(String host, int port, String upgradeRequest) {
         var builder = HostResolver.newChannelBuilder(host, port, lookups); // TLS begins before gRPC does
-        if (isBounded) {
+        if (hasMemoryLimits) {
             builder.intercept(new BoundedReplies(), new BoundedRequests())
                     .perRpcBufferLimit(RETRY_BUFFER_BYTES_MAX)
                     .decompressorRegistry(DecompressorRegistry.emptyInstance().with(Codec.Identity.NONE, false));
@@ -152,7 +153,7 @@ public final class PeerChannels {
 
     private Channel newSocket(String host, String upgradeRequest) {
         var socket = FileDescriptors.newSocket();
-        var encryption = tls.get();
+        var encryption = tlsContext.get();
         if (encryption != null) {
             handlersBeforeTls.accept(socket.pipeline());
             socket.pipeline()
@@ -163,8 +164,9 @@ public final class PeerChannels {
                                     encryption.newEngine(socket.alloc(), host, JdkSslHandler.NO_RESUMPTION_PORT)));
         }
         socket.pipeline().addLast(new UpgradeHandshake(login, upgradeRequest, encryption != null));
-        if (isBounded) {
-            socket.pipeline().addLast(new FramesAfterUpgrade(upgradeRequest.equals(PeerServer.REPLICATION_REQUEST)));
+        if (hasMemoryLimits) {
+            socket.pipeline()
+                    .addLast(new FramesAfterUpgrade(upgradeRequest.equals(PeerServer.REPLICATION_UPGRADE_REQUEST)));
         }
         socket.pipeline().addLast(new ResponsesAfterUpgrade());
         return socket;
@@ -190,7 +192,7 @@ public final class PeerChannels {
 
         @Override
         public void channelActive(ChannelHandlerContext context) {
-            var usage = MEMORY.openUsage(true, context::close);
+            var usage = OUTGOING_MEMORY.openUsage(true, context::close);
             context.channel().closeFuture().addListener(closed -> usage.close());
             context.pipeline()
                     .addAfter(context.name(), null, InboundFrames.forOutgoingConnection(usage, !isReplication));

@@ -28,14 +28,14 @@ public final class PeerConnection {
     /// How many bytes a peer that is not trusted may send over one connection. This limit bounds the memory that
     /// gRPC holds for it: messages, the buffers of their fragments, and replies to control frames. After half of
     /// these bytes, the peer is told to use a new connection for its next calls.
-    private static final int UNTRUSTED_BYTES_MAX = 64 << 10;
+    private static final int UNTRUSTED_INPUT_BYTES_MAX = 64 << 10;
 
     private final Channel channel;
-    private final String host;
+    private final String peerIp;
     private final PeerUser user;
     private final boolean isTrusted;
     private final RefusalLog refusalLog;
-    private final PeerMemory.Usage usage;
+    private final PeerMemory.Usage memoryUsage;
 
     /// The number of calls in progress, for each method that has any.
     private final Map<MethodDescriptor<?, ?>, Integer> callCountsByMethod = new ConcurrentHashMap<>();
@@ -46,14 +46,14 @@ public final class PeerConnection {
     PeerConnection(Channel channel, PeerUser user, boolean isTrusted, PeerMemory memory, RefusalLog refusalLog) {
         this.isTrusted = isTrusted;
         this.channel = channel;
-        this.host = ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
+        this.peerIp = ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
         this.user = user;
         this.refusalLog = refusalLog;
         SocketEviction.markPeer(channel, isTrusted);
         channel.pipeline().addLast(new BeforeGrpc());
-        usage = memory.openUsage(isTrusted, () -> refuse("the memory for peers is used up"));
-        channel.pipeline().addLast(new InboundFrames(usage));
-        channel.closeFuture().addListener(closed -> usage.close());
+        memoryUsage = memory.openUsage(isTrusted, () -> refuse("the memory for peers is used up"));
+        channel.pipeline().addLast(new InboundFrames(memoryUsage));
+        channel.closeFuture().addListener(closed -> memoryUsage.close());
     }
 
     /// The connection of the call that the current thread handles.
@@ -62,8 +62,8 @@ public final class PeerConnection {
     }
 
     /// The IP address of the peer.
-    public String host() {
-        return host;
+    public String peerIp() {
+        return peerIp;
     }
 
     public PeerUser user() {
@@ -80,13 +80,13 @@ public final class PeerConnection {
         return isTrusted;
     }
 
-    PeerMemory.Usage usage() {
-        return usage;
+    PeerMemory.Usage memoryUsage() {
+        return memoryUsage;
     }
 
     /// Closes the connection, and logs why.
     void refuse(String reason) {
-        refusalLog.recordRefusal(host, reason);
+        refusalLog.recordRefusal(peerIp, reason);
         close();
     }
 
@@ -104,7 +104,7 @@ public final class PeerConnection {
 
     /// Closes the connection if it has a call in progress of such a method. A single call cannot be closed instead,
     /// because another thread may be sending on it.
-    void closeIfCalling(Predicate<MethodDescriptor<?, ?>> mustEnd) {
+    void closeIfAnyCallMatches(Predicate<MethodDescriptor<?, ?>> mustEnd) {
         if (callCountsByMethod.keySet().stream().anyMatch(mustEnd)) {
             close();
         }
@@ -135,15 +135,15 @@ public final class PeerConnection {
 
     /// Skips gRPC's graceful shutdown, whose timer keeps a closed connection in the heap for 10 s.
     private static final class BehindGrpc extends ChannelOutboundHandlerAdapter {
-        private final ChannelHandlerContext beforeGrpc;
+        private final ChannelHandlerContext contextBeforeGrpc;
 
-        BehindGrpc(ChannelHandlerContext beforeGrpc) {
-            this.beforeGrpc = beforeGrpc;
+        BehindGrpc(ChannelHandlerContext contextBeforeGrpc) {
+            this.contextBeforeGrpc = contextBeforeGrpc;
         }
 
         @Override
         public void close(ChannelHandlerContext context, ChannelPromise promise) {
-            beforeGrpc.close(promise);
+            contextBeforeGrpc.close(promise);
         }
     }
 
@@ -160,7 +160,7 @@ public final class PeerConnection {
                 var grpc = context.pipeline().get(Http2ConnectionHandler.class);
                 RequestCheck.install(PeerConnection.this, grpc);
                 CallCharges.trackStreamClosing(grpc.connection());
-                ClosedStreams.install(grpc.connection(), usage);
+                ClosedStreams.install(grpc.connection(), memoryUsage);
                 // Netty would wait until the peer has acknowledged this limit.
                 grpc.connection().remote().maxActiveStreams(PeerServer.CALLS_PER_CONNECTION_MAX);
                 context.pipeline().addLast(new BehindGrpc(context));
@@ -185,13 +185,13 @@ public final class PeerConnection {
         public void channelRead(ChannelHandlerContext context, Object message) {
             var received = (ByteBuf) message;
             receivedBytes += received.readableBytes();
-            if (!hasRepliedToUpgrade || (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX)) {
+            if (!hasRepliedToUpgrade || (!isTrusted && receivedBytes > UNTRUSTED_INPUT_BYTES_MAX)) {
                 received.release();
                 context.close();
                 return;
             }
             context.fireChannelRead(received);
-            if (!isTrusted && receivedBytes > UNTRUSTED_BYTES_MAX / 2 && !hasSentGoAway) {
+            if (!isTrusted && receivedBytes > UNTRUSTED_INPUT_BYTES_MAX / 2 && !hasSentGoAway) {
                 hasSentGoAway = true;
                 sendGoAway();
             }

@@ -11,7 +11,7 @@ import javax.net.ssl.SSLException;
 /// Explains why a call over [PeerChannels] has failed.
 public final class PeerErrors {
     /// The status of a call of a method that a process does not offer, or not yet.
-    public static final Status NOT_OFFERED =
+    public static final Status METHOD_NOT_OFFERED =
             Status.UNAVAILABLE.withDescription("it is starting, or does not offer this service");
 
     private PeerErrors() {}
@@ -57,7 +57,7 @@ public final class PeerErrors {
 
     /// Whether the peer has refused the login, or the call for this user. A retry helps only after an operator has
     /// changed something.
-    public static boolean isDenied(Throwable failure) {
+    public static boolean isAccessDenied(Throwable failure) {
         return Status.fromThrowable(failure).getCode() == Status.Code.PERMISSION_DENIED
                 || causes(failure).anyMatch(LoginException.class::isInstance);
     }
@@ -67,11 +67,11 @@ public final class PeerErrors {
         return Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
     }
 
-    /// Whether the call has failed with [#NOT_OFFERED], as calls of new methods do at an older version.
-    public static boolean isNotOffered(Throwable failure) {
+    /// Whether the call has failed with [#METHOD_NOT_OFFERED], as calls of new methods do at an older version.
+    public static boolean isMethodNotOffered(Throwable failure) {
         var status = Status.fromThrowable(failure);
-        return status.getCode() == NOT_OFFERED.getCode()
-                && Objects.equals(status.getDescription(), NOT_OFFERED.getDescription());
+        return status.getCode() == METHOD_NOT_OFFERED.getCode()
+                && Objects.equals(status.getDescription(), METHOD_NOT_OFFERED.getDescription());
     }
 
     /// Whether the peer speaks Redis's protocol, but is not Redpoll.
@@ -81,7 +81,7 @@ public final class PeerErrors {
 
     /// Whether the peer is running, but the two processes are not configured for each other.
     public static boolean isMisconfigured(Throwable failure) {
-        return isDenied(failure)
+        return isAccessDenied(failure)
                 || isNotRedpoll(failure)
                 || isTlsFailure(failure)
                 || causes(failure).anyMatch(TlsRequiredException.class::isInstance);

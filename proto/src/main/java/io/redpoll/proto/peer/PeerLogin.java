@@ -4,8 +4,8 @@ package io.redpoll.proto.peer;
 ///
 /// @param user empty for the default user
 /// @param password empty to send no AUTH
-/// @param source the directives or options that set this login, for error messages
-public record PeerLogin(String user, String password, String source) {
+/// @param sourceDirectives the directives or options that set this login, for error messages
+public record PeerLogin(String user, String password, String sourceDirectives) {
     /// The built-in user whose password is `cluster-secret`. No ACL user can have this name, because it has a space.
     public static final String CLUSTER_USER = "cluster member";
 
@@ -21,12 +21,12 @@ public record PeerLogin(String user, String password, String source) {
 
     /// What an operator has to do if a peer refuses this login.
     String adviceOnRefusal() {
-        return (password.isEmpty() ? "Set " : "Check ") + source;
+        return (password.isEmpty() ? "Set " : "Check ") + sourceDirectives;
     }
 
     /// Omits the password.
     @Override
     public String toString() {
-        return "PeerLogin[" + source + "]";
+        return "PeerLogin[" + sourceDirectives + "]";
     }
 }

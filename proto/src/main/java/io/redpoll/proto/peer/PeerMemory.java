@@ -30,10 +30,10 @@ final class PeerMemory {
     private static final int USUAL_CONNECTION_BYTES_MAX = CONNECTION_BYTES + HEADER_TABLE_BYTES + 8 * CALL_BYTES;
 
     /// Netty's queues and tables never shrink. So one in this many bytes of a connection's peak stays charged.
-    private static final int PEAK_DIVISOR = 16;
+    private static final int RETAINED_PEAK_DIVISOR = 16;
 
     /// The native memory that needs no room under the ceiling.
-    private static final int UNCHECKED_NATIVE_BYTES_MAX = 4 << 20;
+    private static final int CEILING_EXEMPT_BYTES_MAX = 4 << 20;
 
     private final HeapAccount connectionsAccount;
     private final HeapAccount messagesAccount;
@@ -48,7 +48,7 @@ final class PeerMemory {
 
     /// Oldest first.
     @GuardedBy("this")
-    private final List<Usage> usages = new ArrayList<>();
+    private final List<Usage> connectionUsages = new ArrayList<>();
 
     /// @param bytesMax the limit for the heap; that for native memory is twice as high
     PeerMemory(long bytesMax) {
@@ -68,13 +68,13 @@ final class PeerMemory {
     /// @param disconnect closes the connection to make room; called on any thread
     synchronized Usage openUsage(boolean isTrusted, Runnable disconnect) {
         var usage = new Usage(isTrusted, disconnect);
-        usages.add(usage);
+        connectionUsages.add(usage);
         return usage;
     }
 
-    private void makeRoom() {
-        while (isHeapFull() || isNativeFull()) {
-            var victim = takeVictim();
+    private void evictConnectionsIfFull() {
+        while (isHeapFull() || isNativeMemoryFull()) {
+            var victim = takeConnectionToEvict();
             if (victim == null) {
                 return;
             }
@@ -86,19 +86,19 @@ final class PeerMemory {
         return connectionsAccount.usedBytes() > connectionsAccount.bytesMax();
     }
 
-    private boolean isNativeFull() {
+    private boolean isNativeMemoryFull() {
         long bytes = nativeBytes.get();
-        return bytes > UNCHECKED_NATIVE_BYTES_MAX && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
+        return bytes > CEILING_EXEMPT_BYTES_MAX && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
     }
 
-    private synchronized @Nullable Usage takeVictim() {
+    private synchronized @Nullable Usage takeConnectionToEvict() {
         Usage victim = null;
-        if (isNativeFull()) {
+        if (isNativeMemoryFull()) {
             victim = findLargestUsage(Usage::nativeBytes);
         } else if (isHeapFull()) {
             victim = findLargestUsage(usage -> usage.isTrusted ? usage.heapBytes() : Long.MAX_VALUE);
             if (victim != null && victim.isTrusted && victim.heapBytes() <= USUAL_CONNECTION_BYTES_MAX) {
-                victim = usages.get(usages.size() / 2);
+                victim = connectionUsages.get(connectionUsages.size() / 2);
             }
         }
         if (victim != null) {
@@ -108,11 +108,11 @@ final class PeerMemory {
     }
 
     private synchronized @Nullable Usage findLargestUsage(ToLongFunction<Usage> bytes) {
-        return usages.stream().max(Comparator.comparingLong(bytes)).orElse(null);
+        return connectionUsages.stream().max(Comparator.comparingLong(bytes)).orElse(null);
     }
 
     private synchronized void remove(Usage usage) {
-        usages.remove(usage);
+        connectionUsages.remove(usage);
     }
 
     /// The memory of one connection.
@@ -130,7 +130,7 @@ final class PeerMemory {
 
         /// The part of [#ownHeapBytes] that stays charged for the peak.
         @GuardedBy("this")
-        private long peakChargeBytes;
+        private long retainedPeakBytes;
 
         @GuardedBy("this")
         private int runningCalls;
@@ -144,7 +144,7 @@ final class PeerMemory {
 
         /// The largest copy of frames that gRPC has made. Charged for each running call.
         @GuardedBy("this")
-        private long largestCopyBytes;
+        private long largestFrameCopyBytes;
 
         private Usage(boolean isTrusted, Runnable disconnect) {
             this.isTrusted = isTrusted;
@@ -155,15 +155,15 @@ final class PeerMemory {
         void charge(long moreHeapBytes, long moreNativeBytes) {
             addCharges(moreHeapBytes, moreNativeBytes);
             if (moreHeapBytes > 0 || moreNativeBytes > 0) {
-                makeRoom();
+                evictConnectionsIfFull();
             }
         }
 
         private synchronized void addCharges(long moreHeapBytes, long moreNativeBytes) {
             if (!isClosed) {
-                long excessBytes = ownHeapBytes + moreHeapBytes - peakChargeBytes - USUAL_CONNECTION_BYTES_MAX;
-                long moreKeptBytes = Math.max(0, excessBytes / PEAK_DIVISOR - peakChargeBytes);
-                peakChargeBytes += moreKeptBytes;
+                long excessBytes = ownHeapBytes + moreHeapBytes - retainedPeakBytes - USUAL_CONNECTION_BYTES_MAX;
+                long moreKeptBytes = Math.max(0, excessBytes / RETAINED_PEAK_DIVISOR - retainedPeakBytes);
+                retainedPeakBytes += moreKeptBytes;
                 ownHeapBytes += moreHeapBytes + moreKeptBytes;
                 ownNativeBytes += moreNativeBytes;
                 connectionsAccount.charge(moreHeapBytes + moreKeptBytes);
@@ -172,7 +172,7 @@ final class PeerMemory {
         }
 
         private synchronized long heapBytes() {
-            return ownHeapBytes + runningCalls * largestCopyBytes;
+            return ownHeapBytes + runningCalls * largestFrameCopyBytes;
         }
 
         private synchronized long nativeBytes() {
@@ -204,16 +204,16 @@ final class PeerMemory {
         /// after its call is cancelled and the frames are released. May close any connection.
         void recordFrameCopy(long bytes) {
             synchronized (this) {
-                if (bytes <= largestCopyBytes) {
+                if (bytes <= largestFrameCopyBytes) {
                     return;
                 }
-                chargeCopies(runningCalls * (bytes - largestCopyBytes));
-                largestCopyBytes = bytes;
+                chargeFrameCopies(runningCalls * (bytes - largestFrameCopyBytes));
+                largestFrameCopyBytes = bytes;
             }
-            makeRoom();
+            evictConnectionsIfFull();
         }
 
-        private synchronized void chargeCopies(long bytes) {
+        private synchronized void chargeFrameCopies(long bytes) {
             (isClosed ? closedConnectionsAccount : connectionsAccount).charge(bytes);
         }
 
@@ -223,13 +223,13 @@ final class PeerMemory {
                 if (runningCalls++ == 0) {
                     closedConnectionsAccount.charge(heapBytesAfterClose);
                 }
-                chargeCopies(largestCopyBytes);
+                chargeFrameCopies(largestFrameCopyBytes);
             }
-            makeRoom();
+            evictConnectionsIfFull();
         }
 
         synchronized void endCall() {
-            chargeCopies(-largestCopyBytes);
+            chargeFrameCopies(-largestFrameCopyBytes);
             if (--runningCalls == 0) {
                 closedConnectionsAccount.release(heapBytesAfterClose);
             }
@@ -237,12 +237,12 @@ final class PeerMemory {
 
         /// Whether new replies must wait, because the room that was made for them is not free yet.
         boolean mustWaitForRoom() {
-            return !isClosed && closingNativeBytes.get() > UNCHECKED_NATIVE_BYTES_MAX;
+            return !isClosed && closingNativeBytes.get() > CEILING_EXEMPT_BYTES_MAX;
         }
 
         /// Whether so much is not free yet that even a reply that is ready must be dropped.
         boolean mustDropReplies() {
-            return closingNativeBytes.get() > UNCHECKED_NATIVE_BYTES_MAX + bytesMax();
+            return closingNativeBytes.get() > CEILING_EXEMPT_BYTES_MAX + bytesMax();
         }
 
         void evict() {
@@ -269,10 +269,10 @@ final class PeerMemory {
                     ownClosingNativeBytes = ownNativeBytes;
                     closingNativeBytes.addAndGet(ownClosingNativeBytes);
                     heapBytesAfterClose =
-                            Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + peakChargeBytes);
+                            Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + retainedPeakBytes);
                     closedConnectionsAccount.charge(runningCalls > 0 ? heapBytesAfterClose : 0);
-                    connectionsAccount.release(runningCalls * largestCopyBytes);
-                    closedConnectionsAccount.charge(runningCalls * largestCopyBytes);
+                    connectionsAccount.release(runningCalls * largestFrameCopyBytes);
+                    closedConnectionsAccount.charge(runningCalls * largestFrameCopyBytes);
                 }
                 addCharges(-ownHeapBytes, -ownNativeBytes);
                 isClosed = true;

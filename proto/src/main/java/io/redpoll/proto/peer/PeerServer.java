@@ -48,7 +48,7 @@ public final class PeerServer implements AutoCloseable {
     public static final String UPGRADE_REQUEST = "*1\r\n$7\r\nUPGRADE\r\n";
 
     /// The same request from a replica, for the connection on which it gets the journal.
-    public static final String REPLICATION_REQUEST = "*2\r\n$7\r\nUPGRADE\r\n$11\r\nREPLICATION\r\n";
+    public static final String REPLICATION_UPGRADE_REQUEST = "*2\r\n$7\r\nUPGRADE\r\n$11\r\nREPLICATION\r\n";
 
     /// The most connections of users that may not replicate, fail over or control. [PeerMemory] limits the others.
     private static final int UNTRUSTED_CONNECTIONS_MAX = 64;
@@ -62,7 +62,7 @@ public final class PeerServer implements AutoCloseable {
 
     /// The unsent replies of a frequent call from which it is not ready, unless its service sets another limit. They
     /// are small, so gRPC's default would allow hundreds.
-    private static final int UNSENT_BYTES_MAX = 2 << 10;
+    private static final int UNSENT_REPLY_BYTES_MAX = 2 << 10;
 
     /// These are the frequent calls, and they never block. So they run on the event loop that reads them.
     private static final Set<String> NON_BLOCKING_METHODS = Set.of(
@@ -122,7 +122,7 @@ public final class PeerServer implements AutoCloseable {
     private void withdrawServices(PeerServices services) {
         if (offeredServices.remove(services)) {
             for (var connection : connections.values()) {
-                connection.closeIfCalling(method -> {
+                connection.closeIfAnyCallMatches(method -> {
                     var declared = services.findMethod(method.getFullMethodName());
                     return declared != null
                             && declared.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY;
@@ -161,7 +161,7 @@ public final class PeerServer implements AutoCloseable {
             connections.remove(endpoints, connection);
             count.decrementAndGet();
         });
-        connection.usage().charge(PeerMemory.CONNECTION_BYTES, 0);
+        connection.memoryUsage().charge(PeerMemory.CONNECTION_BYTES, 0);
         if (!channel.isOpen()) {
             return;
         }
@@ -231,20 +231,20 @@ public final class PeerServer implements AutoCloseable {
     /// Ends the calls whose users have lost the right to them. Must be called after each change of users.
     ///
     /// A connection is also closed if its user is gone or needs other limits now, so that the peer logs in again.
-    public void enforceChangedRights() {
+    public void endCallsWithRevokedRights() {
         for (var connection : connections.values()) {
             var user = connection.user();
             if (connection.isTrusted() != isTrusted(user)
                     || Arrays.stream(Right.values()).noneMatch(user::hasRight)) {
                 connection.close();
             } else {
-                connection.closeIfCalling(method -> permissionError(connection, method) != null);
+                connection.closeIfAnyCallMatches(method -> permissionError(connection, method) != null);
             }
         }
     }
 
     private static @Nullable String permissionError(PeerConnection connection, MethodDescriptor<?, ?> method) {
-        var right = Right.of(method);
+        var right = Right.requiredFor(method);
         return right == null
                 ? "NOPERM No user may call this method"
                 : connection.user().permissionError(right);
@@ -281,7 +281,7 @@ public final class PeerServer implements AutoCloseable {
             var refusal = permissionError(connection, method);
             if (refusal != null) {
                 connection.onCallEnded(method);
-                refusalLog.recordRefusal(connection.host(), refusal);
+                refusalLog.recordRefusal(connection.peerIp(), refusal);
                 return refuseCall(call, Status.PERMISSION_DENIED.withDescription(refusal));
             }
             if (!connection.isTrusted() && connection.callCount() > UNTRUSTED_CALLS_MAX) {
@@ -315,7 +315,8 @@ public final class PeerServer implements AutoCloseable {
                     .setFullMethodName(name)
                     .build();
 
-            return ServerMethodDefinition.create(missing, (call, headers) -> refuseCall(call, PeerErrors.NOT_OFFERED));
+            return ServerMethodDefinition.create(
+                    missing, (call, headers) -> refuseCall(call, PeerErrors.METHOD_NOT_OFFERED));
         }
 
         private <Q, R> ServerMethodDefinition<InputStream, R> wrapInBoundedCall(
@@ -330,7 +331,7 @@ public final class PeerServer implements AutoCloseable {
                     .build();
             return ServerMethodDefinition.create(unparsed, (call, headers) -> {
                 if (NON_BLOCKING_METHODS.contains(method.getFullMethodName())) {
-                    call.setOnReadyThreshold(UNSENT_BYTES_MAX);
+                    call.setOnReadyThreshold(UNSENT_REPLY_BYTES_MAX);
                 }
                 return new BoundedCall<>(definition, call, headers);
             });

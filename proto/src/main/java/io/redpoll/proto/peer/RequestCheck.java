@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
 /// bytes of a request would cause a reply of 15 KB, before any right is checked.
 final class RequestCheck extends Http2FrameListenerDecorator {
     private static final AsciiString ENCODING_HEADER = AsciiString.of("grpc-encoding");
-    private static final Pattern PATH = Pattern.compile("/[\\w./]{1,127}");
+    private static final Pattern METHOD_PATH_PATTERN = Pattern.compile("/[\\w./]{1,127}");
 
     /// gRPC's clients send nine, and its servers fewer.
     static final int HEADERS_MAX = 16;
@@ -58,14 +58,14 @@ final class RequestCheck extends Http2FrameListenerDecorator {
         int moreBytes =
                 Math.min(headers.size() * TABLE_BYTES_PER_HEADER, PeerMemory.HEADER_TABLE_BYTES - headerTableBytes);
         headerTableBytes += moreBytes;
-        connection.usage().charge(moreBytes, 0);
+        connection.memoryUsage().charge(moreBytes, 0);
     }
 
     private static boolean isGrpcRequest(Http2Headers headers) {
         return headers.size() <= HEADERS_MAX
                 && AsciiString.contentEquals("POST", headers.method())
                 && headers.path() != null
-                && PATH.matcher(headers.path()).matches()
+                && METHOD_PATH_PATTERN.matcher(headers.path()).matches()
                 && ResponseCheck.hasGrpcContentType(headers)
                 && headers.get(ENCODING_HEADER) == null;
     }

@@ -19,18 +19,18 @@ import io.netty.util.AsciiString;
 /// After GOAWAY, it opens a new connection, and leaves it to the server to close the old one. It waits for ever
 /// for its own GOAWAY to be written.
 final class ResponseCheck extends Http2FrameListenerDecorator {
-    private static final AsciiString STATUS = AsciiString.of(":status");
-    private static final AsciiString CONTENT_TYPE = AsciiString.of("content-type");
+    private static final AsciiString STATUS_HEADER = AsciiString.of(":status");
+    private static final AsciiString CONTENT_TYPE_HEADER = AsciiString.of("content-type");
 
-    private final ChannelHandlerContext beforeGrpc;
+    private final ChannelHandlerContext contextBeforeGrpc;
     private final Http2Connection connection;
 
     /// Set on the streams whose response has begun with valid headers.
     private final Http2Connection.PropertyKey hasValidHeadersKey;
 
-    private ResponseCheck(ChannelHandlerContext beforeGrpc, Http2ConnectionHandler grpc) {
+    private ResponseCheck(ChannelHandlerContext contextBeforeGrpc, Http2ConnectionHandler grpc) {
         super(grpc.decoder().frameListener());
-        this.beforeGrpc = beforeGrpc;
+        this.contextBeforeGrpc = contextBeforeGrpc;
         this.connection = grpc.connection();
         this.hasValidHeadersKey = connection.newKey();
     }
@@ -81,14 +81,14 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
             throws Http2Exception {
         requireGrpc(headers.size() <= RequestCheck.HEADERS_MAX);
         if (!isLast) {
-            requireGrpc(hasSingleHeader(headers, STATUS, "200") && hasGrpcContentType(headers));
+            requireGrpc(hasSingleHeader(headers, STATUS_HEADER, "200") && hasGrpcContentType(headers));
             requireGrpc(connection.stream(id).setProperty(hasValidHeadersKey, true) == null);
         }
         super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
     }
 
     static boolean hasGrpcContentType(Http2Headers headers) {
-        return hasSingleHeader(headers, CONTENT_TYPE, "application/grpc");
+        return hasSingleHeader(headers, CONTENT_TYPE_HEADER, "application/grpc");
     }
 
     /// Of a repeated header, Netty reads the first value and gRPC the last.
@@ -108,9 +108,9 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     private void closeIfDrained() {
         if (connection.goAwayReceived() || connection.goAwaySent()) {
             // In a task, because Netty may be visiting the streams itself.
-            beforeGrpc.executor().execute(() -> {
+            contextBeforeGrpc.executor().execute(() -> {
                 if (!hasActiveCalls()) {
-                    beforeGrpc.close();
+                    contextBeforeGrpc.close();
                 }
             });
         }
@@ -128,7 +128,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     /// After a connection error, Netty discards all further input.
     private void requireGrpc(boolean isGrpc) throws Http2Exception {
         if (!isGrpc) {
-            beforeGrpc.close();
+            contextBeforeGrpc.close();
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "its response is not gRPC");
         }
     }

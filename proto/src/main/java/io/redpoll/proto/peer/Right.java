@@ -20,7 +20,7 @@ public enum Right {
 
     /// The right that a method needs; null if nobody may call it. Compares names, so that no class of an unused
     /// service is loaded.
-    public static @Nullable Right of(MethodDescriptor<?, ?> method) {
+    public static @Nullable Right requiredFor(MethodDescriptor<?, ?> method) {
         return switch (String.valueOf(method.getServiceName())) {
             case "redpoll.shard.Shard" ->
                 switch (String.valueOf(method.getBareMethodName())) {

@@ -22,12 +22,12 @@ import java.util.function.Predicate;
 /// as much heap, and there can be thousands of calls.
 final class UnsentFrames extends ChannelDuplexHandler {
     /// The frames are charged in groups of this many, so that a connection that keeps up takes no lock.
-    private static final int FRAMES_PER_GROUP = 32;
+    private static final int FRAMES_PER_CHARGE_GROUP = 32;
 
-    private static final int GROUP_OVERHEAD_BYTES = FRAMES_PER_GROUP * InboundFrames.BUFFER_OVERHEAD_BYTES;
+    private static final int GROUP_OVERHEAD_BYTES = FRAMES_PER_CHARGE_GROUP * InboundFrames.BUFFER_OVERHEAD_BYTES;
 
     /// Likewise, their bytes are charged in steps of this size.
-    private static final int STEP_BYTES = 2 << 10;
+    private static final int CHARGE_STEP_BYTES = 2 << 10;
 
     /// The sender of a larger message checks the memory while its call runs. That message may exceed the limit of all
     /// connections.
@@ -36,7 +36,7 @@ final class UnsentFrames extends ChannelDuplexHandler {
     /// The heap of a call's status, with the longest trailers that a server may send.
     private static final int ENDED_STREAM_BYTES = 72 << 10;
 
-    private final PeerMemory.Usage usage;
+    private final PeerMemory.Usage memoryUsage;
     private final ChannelHandlerContext grpcContext;
     private final Http2Connection connection;
     private long unsentFrameCount;
@@ -47,7 +47,7 @@ final class UnsentFrames extends ChannelDuplexHandler {
     private final Set<LargeFrame> unchargedLargeFrames = new HashSet<>();
 
     /// Whether a stream has closed since the last check.
-    private boolean hasStreamClosed;
+    private boolean hasStreamClosedSinceCheck;
 
     /// Not a record, because two frames are never equal.
     private static final class LargeFrame {
@@ -66,17 +66,17 @@ final class UnsentFrames extends ChannelDuplexHandler {
     }
 
     /// @param grpcContext the context of an [Http2ConnectionHandler]
-    UnsentFrames(PeerMemory.Usage usage, ChannelHandlerContext grpcContext) {
-        this.usage = usage;
+    UnsentFrames(PeerMemory.Usage memoryUsage, ChannelHandlerContext grpcContext) {
+        this.memoryUsage = memoryUsage;
         this.grpcContext = grpcContext;
         this.connection = ((Http2ConnectionHandler) grpcContext.handler()).connection();
         connection.addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamClosed(Http2Stream stream) {
-                hasStreamClosed |= !unchargedLargeFrames.isEmpty();
+                hasStreamClosedSinceCheck |= !unchargedLargeFrames.isEmpty();
                 if (endedStreamCount > 0) { // if it was another stream, the next read corrects that
                     endedStreamCount--;
-                    usage.charge(-ENDED_STREAM_BYTES, 0);
+                    memoryUsage.charge(-ENDED_STREAM_BYTES, 0);
                 }
             }
         });
@@ -95,16 +95,16 @@ final class UnsentFrames extends ChannelDuplexHandler {
         addUnsent(1, large == null ? length : 0); // after the write, because a charge may close the connection
         written.addListener(result -> {
             addUnsent(-1, large != null && unchargedLargeFrames.remove(large) ? 0 : -length);
-            if (!result.isSuccess() && length > 0 && !usage.isClosed()) {
-                context.executor().execute(() -> chargeDiscarded(content, length));
+            if (!result.isSuccess() && length > 0 && !memoryUsage.isClosed()) {
+                context.executor().execute(() -> chargeDiscardedFrame(content, length));
             }
         });
-        chargeEndedCalls();
+        chargeFramesOfEndedCalls();
     }
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) throws Http2Exception {
-        chargeEndedCalls();
+        chargeFramesOfEndedCalls();
         chargeEndedStreams(context);
         context.fireChannelReadComplete();
     }
@@ -121,12 +121,12 @@ final class UnsentFrames extends ChannelDuplexHandler {
             });
         }
         if (endedStreamCount != before) {
-            usage.charge((long) (endedStreamCount - before) * ENDED_STREAM_BYTES, 0);
+            memoryUsage.charge((long) (endedStreamCount - before) * ENDED_STREAM_BYTES, 0);
         }
     }
 
     /// A slice in the socket's queue keeps the whole frame. An empty write shows when that queue has passed.
-    private void chargeDiscarded(ByteBuf content, int length) {
+    private void chargeDiscardedFrame(ByteBuf content, int length) {
         if (content.refCnt() > 0) {
             grpcContext.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> addUnsent(-1, -length));
             addUnsent(1, length);
@@ -134,17 +134,17 @@ final class UnsentFrames extends ChannelDuplexHandler {
     }
 
     /// A frame does not tell its call, so each one is charged that may belong to a call that has ended.
-    private void chargeEndedCalls() throws Http2Exception {
+    private void chargeFramesOfEndedCalls() throws Http2Exception {
         if (unchargedLargeFrames.isEmpty()) {
             return;
         }
         var flow = connection.remote().flowController();
         if (hasStream(stream -> hasEnded(stream) && flow.hasFlowControlled(stream))) {
             chargeLargeFrames(_ -> true);
-        } else if (hasStreamClosed || hasStream(this::hasEnded)) {
+        } else if (hasStreamClosedSinceCheck || hasStream(this::hasEnded)) {
             chargeLargeFrames(LargeFrame::isPartlyWritten);
         }
-        hasStreamClosed = false;
+        hasStreamClosedSinceCheck = false;
     }
 
     private boolean hasStream(Predicate<Http2Stream> condition) throws Http2Exception {
@@ -164,12 +164,13 @@ final class UnsentFrames extends ChannelDuplexHandler {
     }
 
     private void addUnsent(int frames, long bytes) {
-        long groups = (unsentFrameCount + frames) / FRAMES_PER_GROUP - unsentFrameCount / FRAMES_PER_GROUP;
-        long steps = (unsentBytes + bytes) / STEP_BYTES - unsentBytes / STEP_BYTES;
+        long groups =
+                (unsentFrameCount + frames) / FRAMES_PER_CHARGE_GROUP - unsentFrameCount / FRAMES_PER_CHARGE_GROUP;
+        long steps = (unsentBytes + bytes) / CHARGE_STEP_BYTES - unsentBytes / CHARGE_STEP_BYTES;
         unsentFrameCount += frames;
         unsentBytes += bytes;
         if (groups != 0 || steps != 0) {
-            usage.charge(groups * GROUP_OVERHEAD_BYTES, steps * STEP_BYTES);
+            memoryUsage.charge(groups * GROUP_OVERHEAD_BYTES, steps * CHARGE_STEP_BYTES);
         }
     }
 }

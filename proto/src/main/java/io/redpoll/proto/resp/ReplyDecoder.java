@@ -24,10 +24,10 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
 
     private static final int LINE_END_BYTES = 2;
 
-    private final IntSupplier keptBytesMax;
+    private final IntSupplier partialTextBytesMax;
 
     /// The beginning of the current line or bulk string.
-    private ByteBuf keptPrefix = Unpooled.EMPTY_BUFFER;
+    private ByteBuf partialText = Unpooled.EMPTY_BUFFER;
 
     /// How much of the current line or bulk string has arrived.
     private int receivedBytes;
@@ -38,9 +38,10 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
     /// How many requests have no reply yet.
     private long pendingReplyCount;
 
-    /// @param keptBytesMax returns the length to which a reply is cut, after its last complete line if it has one
-    public ReplyDecoder(IntSupplier keptBytesMax) {
-        this.keptBytesMax = keptBytesMax;
+    /// @param partialTextBytesMax returns the length to which a reply is cut, after its last complete line if it
+    ///     has one
+    public ReplyDecoder(IntSupplier partialTextBytesMax) {
+        this.partialTextBytesMax = partialTextBytesMax;
     }
 
     /// Called for each request. Any other reply is an error, so that a server cannot keep the event loop busy.
@@ -77,20 +78,20 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
     }
 
     private void appendPart(ChannelHandlerContext context, ByteBuf part) {
-        int count = Math.min(part.readableBytes(), keptBytesMax.getAsInt() - keptPrefix.readableBytes());
+        int count = Math.min(part.readableBytes(), partialTextBytesMax.getAsInt() - partialText.readableBytes());
         receivedBytes += part.readableBytes();
         requireValidLength(Math.max(0, receivedBytes - LINE_END_BYTES));
         if (count > 0) {
-            if (!keptPrefix.isReadable()) {
-                keptPrefix = context.alloc().directBuffer(count);
+            if (!partialText.isReadable()) {
+                partialText = context.alloc().directBuffer(count);
             }
-            keptPrefix.writeBytes(part, count);
+            partialText.writeBytes(part, count);
         }
     }
 
     private String takeText() {
-        var text = keptPrefix.toString(CHARSET);
-        releaseKeptPrefix();
+        var text = partialText.toString(CHARSET);
+        releasePartialText();
         receivedBytes = 0;
         return text;
     }
@@ -120,11 +121,11 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
 
     @Override
     protected void handlerRemoved0(ChannelHandlerContext context) {
-        releaseKeptPrefix();
+        releasePartialText();
     }
 
-    private void releaseKeptPrefix() {
-        keptPrefix.release();
-        keptPrefix = Unpooled.EMPTY_BUFFER;
+    private void releasePartialText() {
+        partialText.release();
+        partialText = Unpooled.EMPTY_BUFFER;
     }
 }

@@ -13,16 +13,16 @@ import java.util.Arrays;
 public final class Requests {
     private static final long ARGUMENT_BYTES = Long.BYTES + Integer.BYTES;
     private static final long REQUEST_BYTES = 2 * Long.BYTES + 1 + Integer.BYTES;
-    private static final int UNCHECKED_ARGUMENTS_MAX = 4_096;
+    private static final int HEAP_EXEMPT_ARGUMENTS_MAX = 4_096;
 
     /// The most heap that a parsed argument takes, while the arrays double.
-    public static final long ARGUMENT_HEAP_BYTES = 3 * ARGUMENT_BYTES;
+    public static final long ARGUMENT_PEAK_HEAP_BYTES = 3 * ARGUMENT_BYTES;
 
     private static final int INLINE_COPY_BYTES_MIN = 4 * 1024;
 
     /// [#shrink()] frees arrays that have room for more arguments than this, because only very large requests need
     /// them.
-    private static final int ARGUMENTS_KEPT_MAX = 16 * 1024;
+    private static final int RETAINED_ARGUMENTS_MAX = 16 * 1024;
 
     private int count;
     private int[] firstArgumentIndexes = new int[65];
@@ -30,7 +30,7 @@ public final class Requests {
     private long[] endAddresses = new long[64];
     private boolean[] inlineFlags = new boolean[64];
 
-    private int argumentTotal;
+    private int totalArgumentCount;
     private long[] argumentAddresses = new long[256];
     private int[] argumentLengths = new int[256];
 
@@ -41,7 +41,7 @@ public final class Requests {
 
     public void clear() {
         count = 0;
-        argumentTotal = 0;
+        totalArgumentCount = 0;
     }
 
     /// Like [#clear()], before requests of a known size are read. If they are large, this allocates exactly the arrays
@@ -50,7 +50,7 @@ public final class Requests {
     /// @return false if the heap has no room for that
     public boolean tryClearAndReserve(int requests, int arguments) {
         clear();
-        if (arguments <= UNCHECKED_ARGUMENTS_MAX) {
+        if (arguments <= HEAP_EXEMPT_ARGUMENTS_MAX) {
             return true;
         }
         synchronized (Requests.class) { // so that several threads do not find the same room
@@ -77,12 +77,12 @@ public final class Requests {
 
     /// Frees arrays that are only needed for very large requests. All requests are removed.
     public void shrink() {
-        if (argumentAddresses.length > ARGUMENTS_KEPT_MAX) {
+        if (argumentAddresses.length > RETAINED_ARGUMENTS_MAX) {
             clear();
             argumentAddresses = new long[256];
             argumentLengths = new int[256];
         }
-        if (startAddresses.length > ARGUMENTS_KEPT_MAX) {
+        if (startAddresses.length > RETAINED_ARGUMENTS_MAX) {
             clear();
             allocateRequests(64);
         }
@@ -125,16 +125,16 @@ public final class Requests {
     // it is complete.
 
     void addArgument(long argumentAddress, int argumentLength) {
-        if (argumentTotal == argumentAddresses.length) {
-            argumentAddresses = Arrays.copyOf(argumentAddresses, argumentTotal * 2);
-            argumentLengths = Arrays.copyOf(argumentLengths, argumentTotal * 2);
+        if (totalArgumentCount == argumentAddresses.length) {
+            argumentAddresses = Arrays.copyOf(argumentAddresses, totalArgumentCount * 2);
+            argumentLengths = Arrays.copyOf(argumentLengths, totalArgumentCount * 2);
         }
-        argumentAddresses[argumentTotal] = argumentAddress;
-        argumentLengths[argumentTotal] = argumentLength;
-        argumentTotal++;
+        argumentAddresses[totalArgumentCount] = argumentAddress;
+        argumentLengths[totalArgumentCount] = argumentLength;
+        totalArgumentCount++;
     }
 
-    void close(long startAddress, long endAddress, boolean isInline) {
+    void finishRequest(long startAddress, long endAddress, boolean isInline) {
         if (count == startAddresses.length) {
             startAddresses = Arrays.copyOf(startAddresses, count * 2);
             endAddresses = Arrays.copyOf(endAddresses, count * 2);
@@ -145,7 +145,7 @@ public final class Requests {
         endAddresses[count] = endAddress;
         inlineFlags[count] = isInline;
         count++;
-        firstArgumentIndexes[count] = argumentTotal;
+        firstArgumentIndexes[count] = totalArgumentCount;
     }
 
     /// Memory for `bytes` bytes, valid until the next [#clear()]; 0 if there is not enough left.
@@ -167,7 +167,7 @@ public final class Requests {
 
     /// Number of arguments of the incomplete request.
     int pendingArgumentCount() {
-        return argumentTotal - firstArgumentIndexes[count];
+        return totalArgumentCount - firstArgumentIndexes[count];
     }
 
     long pendingArgumentAddress(int argument) {
@@ -184,6 +184,6 @@ public final class Requests {
     }
 
     void dropPendingArguments() {
-        argumentTotal = firstArgumentIndexes[count];
+        totalArgumentCount = firstArgumentIndexes[count];
     }
 }

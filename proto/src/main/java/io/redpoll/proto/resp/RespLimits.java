@@ -32,7 +32,7 @@ public record RespLimits(int argumentsMax, long argumentBytesMax, int inlineByte
             new RespLimits(Integer.MAX_VALUE, Slice.VALUE_BYTES_MAX, Integer.MAX_VALUE, true);
 
     /// For the stream of a master. It allows half as many arguments again as a client may use with the same heap.
-    public static final RespLimits MASTER = new RespLimits(
+    public static final RespLimits FROM_MASTER = new RespLimits(
             Math.clamp(HeapBudget.COMMANDS.bytesMax() / 42, 1, Integer.MAX_VALUE),
             Slice.VALUE_BYTES_MAX,
             MASTER_INLINE_BYTES_MAX,

@@ -24,17 +24,17 @@ public final class RespReader {
     private static final int RESTORE_PAYLOAD_BYTES_MAX = 1 << 30;
 
     /// A connection does not keep arrays that have room for more arguments than this.
-    private static final int RETAINED_CAPACITY_MAX = 32;
+    private static final int RETAINED_ARGUMENTS_MAX = 32;
 
     /// The heap memory for each argument: its offset and length in this class, and later its address and length in
     /// [Requests].
-    private static final long HELD_BYTES_PER_ARGUMENT = 24;
+    private static final long HEAP_BYTES_PER_ARGUMENT = 24;
 
     private RespLimits limits;
     private @Nullable String error;
 
     // The request in progress; offsets are relative to its first byte.
-    private int expectedArguments = ARGUMENTS_UNKNOWN;
+    private int expectedArgumentCount = ARGUMENTS_UNKNOWN;
     private int pendingArgumentBytes = LENGTH_UNKNOWN;
     private long resumeOffset;
     private int savedArgumentCount;
@@ -54,11 +54,11 @@ public final class RespReader {
 
     /// Forgets an incomplete request, so that the next [#read] parses it from its first byte.
     public void forgetIncompleteRequest() {
-        expectedArguments = ARGUMENTS_UNKNOWN;
+        expectedArgumentCount = ARGUMENTS_UNKNOWN;
         pendingArgumentBytes = LENGTH_UNKNOWN;
         resumeOffset = 0;
         savedArgumentCount = 0;
-        if (savedArgumentOffsets.length > RETAINED_CAPACITY_MAX) {
+        if (savedArgumentOffsets.length > RETAINED_ARGUMENTS_MAX) {
             savedArgumentOffsets = new long[0];
             savedArgumentLengths = new int[0];
         }
@@ -71,10 +71,10 @@ public final class RespReader {
     }
 
     /// Heap memory that is held for a request with many arguments until it has run; 0 for other requests.
-    public long heldBytes() {
-        return savedArgumentLengths.length <= RETAINED_CAPACITY_MAX
+    public long retainedHeapBytes() {
+        return savedArgumentLengths.length <= RETAINED_ARGUMENTS_MAX
                 ? 0
-                : HELD_BYTES_PER_ARGUMENT * savedArgumentLengths.length;
+                : HEAP_BYTES_PER_ARGUMENT * savedArgumentLengths.length;
     }
 
     /// How many arguments of the incomplete request have been parsed.
@@ -83,7 +83,7 @@ public final class RespReader {
     }
 
     /// How many bytes of the incomplete request have been parsed, or belong to an argument whose length is known.
-    public long knownBytes() {
+    public long knownRequestBytes() {
         return resumeOffset + Math.max(0, pendingArgumentBytes);
     }
 
@@ -105,7 +105,7 @@ public final class RespReader {
     public long read(long from, long to, Requests requests, int requestsMax) {
         long at = from;
         while (at < to && error == null && requests.count() < requestsMax) {
-            boolean begun = expectedArguments != ARGUMENTS_UNKNOWN;
+            boolean begun = expectedArgumentCount != ARGUMENTS_UNKNOWN;
             long next = begun || Memory.getByte(at) == '*'
                     ? readArray(at, to, requests)
                     : readInlineCommand(at, to, requests);
@@ -119,7 +119,7 @@ public final class RespReader {
 
     private long readArray(long start, long to, Requests requests) {
         long at = start;
-        if (expectedArguments == ARGUMENTS_UNKNOWN) {
+        if (expectedArgumentCount == ARGUMENTS_UNKNOWN) {
             int count = readArrayLength(start, to);
             if (count < 0) {
                 return start;
@@ -128,11 +128,11 @@ public final class RespReader {
             if (count == 0) {
                 return at;
             }
-            expectedArguments = count;
+            expectedArgumentCount = count;
         } else {
             at = start + resumeOffset;
         }
-        int wanted = expectedArguments - savedArgumentCount;
+        int wanted = expectedArgumentCount - savedArgumentCount;
         while (requests.pendingArgumentCount() < wanted) {
             int length = pendingArgumentBytes;
             if (length == LENGTH_UNKNOWN) {
@@ -162,7 +162,7 @@ public final class RespReader {
                 requests.addArgument(start + savedArgumentOffsets[i], savedArgumentLengths[i]);
             }
         }
-        requests.close(start, at, false);
+        requests.finishRequest(start, at, false);
         forgetIncompleteRequest();
         return at;
     }
@@ -342,7 +342,7 @@ public final class RespReader {
             return start;
         }
         if (requests.pendingArgumentCount() > 0) {
-            requests.close(start, newline + 1, true);
+            requests.finishRequest(start, newline + 1, true);
         }
         return newline + 1;
     }

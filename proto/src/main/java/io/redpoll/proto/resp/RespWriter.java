@@ -34,11 +34,11 @@ public final class RespWriter {
 
     /// A writer that is reused keeps a buffer of at most this size. Each thread has about ten, which may grow into
     /// the margin of the [MemoryCeiling].
-    private static final int KEPT_BYTES_MAX = MemoryCeiling.LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
+    private static final int RETAINED_CAPACITY_MAX = MemoryCeiling.LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
     private static final int SHRINK_THRESHOLD_BYTES = 16 * 1024;
 
     /// The [GrowthCheck] is not called until the buffer grows beyond this size.
-    private static final int UNCHECKED_BYTES_MAX = 1024 * 1024;
+    private static final int GROWTH_CHECK_THRESHOLD_BYTES = 1024 * 1024;
 
     /// Called before a buffer becomes large.
     @FunctionalInterface
@@ -72,7 +72,7 @@ public final class RespWriter {
     /// Gives the writer its next buffer, so that it need not allocate one. It must have none: [#capacity()] is 0.
     ///
     /// @param emptyBuffer a direct buffer, which the writer owns from now on
-    public void begin(ByteBuf emptyBuffer) {
+    public void useBuffer(ByteBuf emptyBuffer) {
         assert buffer == null : "the writer has a buffer already";
         setBuffer(emptyBuffer, 0);
     }
@@ -125,7 +125,7 @@ public final class RespWriter {
     /// Removes everything, and frees a large buffer. For writers that are reused.
     public void clear() {
         truncate(0);
-        if (limitAddress - baseAddress > KEPT_BYTES_MAX) {
+        if (limitAddress - baseAddress > RETAINED_CAPACITY_MAX) {
             release();
         }
     }
@@ -545,7 +545,9 @@ public final class RespWriter {
     }
 
     private boolean shouldDiscard(long bytes) {
-        return bytes > UNCHECKED_BYTES_MAX && growthCheck != null && growthCheck.shouldDiscardString(size() + bytes);
+        return bytes > GROWTH_CHECK_THRESHOLD_BYTES
+                && growthCheck != null
+                && growthCheck.shouldDiscardString(size() + bytes);
     }
 
     private void ensureWritable(long bytes) {
@@ -555,7 +557,7 @@ public final class RespWriter {
     }
 
     private void grow(long bytes) {
-        if (size() + bytes > UNCHECKED_BYTES_MAX && growthCheck != null) {
+        if (size() + bytes > GROWTH_CHECK_THRESHOLD_BYTES && growthCheck != null) {
             growthCheck.beforeGrowth(size() + bytes);
             if (limitAddress - writeAddress >= bytes) {
                 return; // the check has removed bytes

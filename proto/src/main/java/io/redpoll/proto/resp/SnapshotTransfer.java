@@ -18,7 +18,7 @@ import java.util.Arrays;
 ///
 /// After the mark, the master sends nothing until the replica has acknowledged the file.
 public final class SnapshotTransfer {
-    private static final int MARK_BYTES = 40;
+    private static final int EOF_MARK_BYTES = 40;
     private static final String EOF_MARK_PREFIX = "$EOF:";
     private static final int LINE_BYTES_MAX = 1024;
     private static final int COPY_BUFFER_BYTES = 64 << 10;
@@ -46,8 +46,8 @@ public final class SnapshotTransfer {
     /// Copies the file. Begins with the line that contains its length or its mark.
     public static void copy(InputStream in, OutputStream out) throws IOException {
         var announced = readNonEmptyLine(in);
-        if (announced.startsWith(EOF_MARK_PREFIX) && announced.length() == EOF_MARK_PREFIX.length() + MARK_BYTES) {
-            copyToMark(in, announced.substring(EOF_MARK_PREFIX.length()).getBytes(US_ASCII), out);
+        if (announced.startsWith(EOF_MARK_PREFIX) && announced.length() == EOF_MARK_PREFIX.length() + EOF_MARK_BYTES) {
+            copyUntilEofMark(in, announced.substring(EOF_MARK_PREFIX.length()).getBytes(US_ASCII), out);
         } else if (announced.matches("\\$[0-9]{1,18}")) {
             copy(in, Long.parseLong(announced.substring(1)), out);
         } else {
@@ -68,14 +68,14 @@ public final class SnapshotTransfer {
     }
 
     /// Copies the file up to the mark. The last bytes are held back, because they may be the mark.
-    private static void copyToMark(InputStream in, byte[] mark, OutputStream out) throws IOException {
-        var part = new byte[MARK_BYTES + COPY_BUFFER_BYTES];
+    private static void copyUntilEofMark(InputStream in, byte[] mark, OutputStream out) throws IOException {
+        var part = new byte[EOF_MARK_BYTES + COPY_BUFFER_BYTES];
         int held = 0;
-        while (held < MARK_BYTES || !Arrays.equals(part, held - MARK_BYTES, held, mark, 0, MARK_BYTES)) {
-            if (held > MARK_BYTES) {
-                out.write(part, 0, held - MARK_BYTES);
-                System.arraycopy(part, held - MARK_BYTES, part, 0, MARK_BYTES);
-                held = MARK_BYTES;
+        while (held < EOF_MARK_BYTES || !Arrays.equals(part, held - EOF_MARK_BYTES, held, mark, 0, EOF_MARK_BYTES)) {
+            if (held > EOF_MARK_BYTES) {
+                out.write(part, 0, held - EOF_MARK_BYTES);
+                System.arraycopy(part, held - EOF_MARK_BYTES, part, 0, EOF_MARK_BYTES);
+                held = EOF_MARK_BYTES;
             }
             int read = in.read(part, held, part.length - held);
             if (read < 0) {
@@ -83,6 +83,6 @@ public final class SnapshotTransfer {
             }
             held += read;
         }
-        out.write(part, 0, held - MARK_BYTES);
+        out.write(part, 0, held - EOF_MARK_BYTES);
     }
 }

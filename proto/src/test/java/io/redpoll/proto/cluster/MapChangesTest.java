@@ -67,7 +67,7 @@ class MapChangesTest {
     }
 
     @Test
-    void onlyAWholeMapRemovesTheUsers() {
+    void removalOfUsersRequiresAFullMap() {
         assertEquals(Optional.empty(), MapChanges.between(randomMap(1), ClusterMap.getDefaultInstance()));
     }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 class ErrorTextTest {
     @Test
-    void failedCallHasTheReasonOfThePeerOrOfTheSystem() {
+    void failedCallShowsThePeerOrSystemReason() {
         var refused = new ConnectException("finishConnect(..) failed with error(-111): Connection refused");
         assertEquals("Connection refused", text(Status.UNAVAILABLE.withCause(refused)));
         assertEquals("cannot resolve db", text(Status.UNAVAILABLE.withCause(new UnknownHostException("db"))));
@@ -34,7 +34,7 @@ class ErrorTextTest {
     }
 
     @Test
-    void ownMessageIsPreferredToItsCause() {
+    void exceptionMessageIsPreferredToItsCause() {
         assertEquals("cannot save", ErrorText.of(new IOException("cannot save", new IOException("Broken pipe"))));
     }
 }

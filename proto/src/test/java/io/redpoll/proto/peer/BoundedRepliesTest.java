@@ -33,7 +33,7 @@ class BoundedRepliesTest {
     }
 
     @Test
-    void mapKeepsTheFieldsOfANewerVersion() {
+    void clusterMapKeepsTheFieldsOfANewerVersion() {
         var map = ClusterMap.newBuilder().setUnknownFields(UNKNOWN).build();
 
         assertSame(map, BoundedReplies.withTruncatedTexts(map));

@@ -25,7 +25,7 @@ class HostResolverTest {
             threads::add);
 
     @Test
-    void channelsShareALookupAndClosedOnesLeaveNothingBehind() {
+    void channelsShareALookupAndReleaseItOnClose() {
         for (int i = 0; i < 100; i++) {
             connect("slow" + i + ".invalid").shutdownNow();
         }
@@ -51,7 +51,7 @@ class HostResolverTest {
 
     @ParameterizedTest
     @ValueSource(ints = {-1, 65_536})
-    void invalidPortIsJustUnreachable(int port) {
+    void invalidPortIsTreatedAsUnreachable(int port) {
         var channel = PeerChannels.anonymous().builderFor("127.0.0.1", port).build();
         try {
             Await.until("it has failed", () -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);
@@ -72,7 +72,7 @@ class HostResolverTest {
     @ParameterizedTest
     @ValueSource(
             strings = {"no_such.invalid", "", "#", "/", "a#b.invalid", "a/b?c.invalid", "a@b.invalid", "_%.invalid"})
-    void aHostThatIsNotValidInAUriIsJustUnknown(String host) {
+    void hostThatIsInvalidInAUriIsTreatedAsUnknown(String host) {
         var channel = PeerChannels.anonymous().builderFor(host, 1).build();
         try {
             Await.until("the name is not found", () -> channel.getState(true) == ConnectivityState.TRANSIENT_FAILURE);

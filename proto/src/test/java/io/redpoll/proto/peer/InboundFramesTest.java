@@ -49,7 +49,7 @@ class InboundFramesTest {
         receive(channel, received);
 
         assertEquals(1_000, frames);
-        assertEquals(InboundFrames.FRAMES_PER_TURN_MAX, queuedTasksMax);
+        assertEquals(InboundFrames.SERVER_FRAMES_PER_TURN_MAX, queuedTasksMax);
         assertTrue(channel.config().isAutoRead());
         channel.finishAndReleaseAll();
         usage.close();
@@ -68,7 +68,7 @@ class InboundFramesTest {
 
         receive(channel, received);
 
-        assertEquals(InboundFrames.FRAMES_PER_TURN_MAX, framesAtTimer.get());
+        assertEquals(InboundFrames.SERVER_FRAMES_PER_TURN_MAX, framesAtTimer.get());
         channel.finishAndReleaseAll();
         usage.close();
     }
@@ -77,7 +77,7 @@ class InboundFramesTest {
     void aQuietConnectionNeverStopsReading() {
         var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, true));
-        for (int i = 0; i < 2 * InboundFrames.FRAMES_PER_TURN_MAX; i++) {
+        for (int i = 0; i < 2 * InboundFrames.SERVER_FRAMES_PER_TURN_MAX; i++) {
             var frame = Unpooled.buffer()
                     .writeMedium(1)
                     .writeByte(DATA)
@@ -113,7 +113,7 @@ class InboundFramesTest {
 
     /// The handshake never ends, so no write does.
     @Test
-    void writesThatTlsHoldsAreCharged() throws NoSuchAlgorithmException {
+    void writesQueuedInTheTlsHandlerAreCharged() throws NoSuchAlgorithmException {
         var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
         var engine = SSLContext.getDefault().createSSLEngine();
         engine.setUseClientMode(false);
@@ -146,7 +146,7 @@ class InboundFramesTest {
     }
 
     @Test
-    void repliesToFramesAreChargedBeforeTheTurnEnds() {
+    void repliesToFramesAreChargedBeforeReadingYields() {
         var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
         var replying = new SimpleChannelInboundHandler<ByteBuf>() {
             @Override
@@ -235,7 +235,7 @@ class InboundFramesTest {
     }
 
     @Test
-    void closedConnectionIsChargedOnlyForTheCopiesOfItsRunningCalls() {
+    void closedConnectionIsChargedOnlyForFrameCopiesInUse() {
         var memory = new PeerMemory(1 << 20);
         var usage = memory.openUsage(true, () -> {});
         for (int i = 0; i < 100; i++) {

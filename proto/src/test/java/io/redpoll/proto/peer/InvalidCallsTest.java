@@ -94,7 +94,7 @@ class InvalidCallsTest {
     }
 
     @Test
-    void serviceLearnsThatAMalformedMessageHasEndedItsCall() throws Exception {
+    void serviceIsNotifiedWhenAMalformedMessageEndsItsCall() throws Exception {
         assertEquals(Status.Code.CANCELLED, sendMalformedCall().getCode());
     }
 
@@ -125,7 +125,7 @@ class InvalidCallsTest {
 
     /// gRPC would free the buffer of the reply.
     @Test
-    void malformedMessageWaitsForTheReplyThatIsBeingWritten() throws Exception {
+    void malformedMessageEndsTheCallOnlyAfterTheCurrentReply() throws Exception {
         var isWriting = new CompletableFuture<Void>();
         var mayContinue = new CompletableFuture<Void>();
         var watch = ControlGrpc.getWatchMethod();

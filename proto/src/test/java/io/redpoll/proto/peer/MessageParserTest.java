@@ -21,14 +21,14 @@ class MessageParserTest {
             SlotReceiverGrpc.getReceiveMethod().getRequestMarshaller();
 
     @Test
-    void unknownFieldOfAMapIsACopy() throws IOException {
+    void unknownFieldOfAClusterMapIsCopied() throws IOException {
         var type = ControlGrpc.getGetMapMethod().getResponseMarshaller();
 
         assertEquals('x', lastByteAfterOverwriting(type, new byte[] {UNKNOWN_TAG, 1, 'x'}));
     }
 
     @Test
-    void unknownFieldOfAMapInASlotMigrationIsACopy() throws IOException {
+    void unknownClusterMapFieldInASlotMigrationIsCopied() throws IOException {
         assertEquals('x', lastByteAfterOverwriting(SLOT_DATA, new byte[] {MAP_TAG, 3, UNKNOWN_TAG, 1, 'x'}));
     }
 

@@ -112,7 +112,7 @@ class OutgoingHandshakeTest {
 
     /// Requests for new keys stand in for session tickets, of which the JDK's server sends at most 127.
     @Test
-    void endlessHandshakeMessagesFailAConnectionEvenWithDataInBetween() throws Exception {
+    void endlessKeyUpdatesFailTheConnectionDespiteData() throws Exception {
         try (var server = serve("TLSv1.3", NAME_BYTES, (client, plain) -> {
             for (int i = 0; i < MESSAGE_COUNT; i++) {
                 requestNewKeys(client, plain);
@@ -127,7 +127,7 @@ class OutgoingHandshakeTest {
     }
 
     @Test
-    void headerOfATooLongRecordFailsAConnection() throws Exception {
+    void oversizedRecordIsRefusedAtItsHeader() throws Exception {
         byte[] header = {23, 3, 3, 0x50, 0};
         try (var server = serve(
                 "TLSv1.3", NAME_BYTES, (_, plain) -> plain.getOutputStream().write(header))) {

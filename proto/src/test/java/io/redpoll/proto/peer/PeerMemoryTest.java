@@ -218,7 +218,7 @@ class PeerMemoryTest {
     }
 
     @Test
-    void messageThatExpandsTooMuchIsNotParsed() throws IOException {
+    void messageThatNeedsTooMuchHeapIsNotParsed() throws IOException {
         var map = ClusterMap.newBuilder().addAllNodes(Collections.nCopies(20_000, NodeEntry.getDefaultInstance()));
         var request = LeadRequest.newBuilder().setMap(map).build();
         assertOnlySenderIsClosed(

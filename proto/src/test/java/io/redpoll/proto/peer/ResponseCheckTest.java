@@ -96,7 +96,7 @@ class ResponseCheckTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void channelEndsAlthoughItsServerDoesNotRead(boolean isGraceful) throws Exception {
+    void channelClosesEvenIfItsServerDoesNotRead(boolean isGraceful) throws Exception {
         try (var listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             var channel = PeerChannels.anonymous()
                     .withoutMemoryLimits()

@@ -116,7 +116,7 @@ class UnsentFramesTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void framesOfCancelledCallsAreChargedWhileTheSocketKeepsAPart(boolean isFull) {
+    void cancelledFramesAreChargedWhilePartlyUnsent(boolean isFull) {
         isSocketFull = isFull;
         sendLargeFrames(Http2Stream::close);
         assertEquals(isFull, usage.isClosed());
@@ -134,7 +134,7 @@ class UnsentFramesTest {
     }
 
     @Test
-    void framesOfCancelledCallsAreChargedWhileTheSocketKeepsTheirLastByte() throws Http2Exception {
+    void cancelledFramesAreChargedUntilTheirLastByteIsSent() throws Http2Exception {
         var flow = http2.encoder().flowController();
         flow.initialWindowSize(LARGE_BYTES - 1);
         flow.incrementWindowSize(http2.connection().connectionStream(), 100 * LARGE_BYTES);

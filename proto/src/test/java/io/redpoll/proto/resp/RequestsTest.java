@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class RequestsTest {
     @Test
-    void growingInlineCommandsRarelyReallocate() {
+    void inlineCommandBufferIsRarelyReallocated() {
         var requests = new Requests();
         assertTrue(LongStream.range(4096, 8192)
                         .map(requests::reserveInlineCopy)

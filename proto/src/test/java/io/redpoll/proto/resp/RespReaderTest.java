@@ -54,7 +54,7 @@ class RespReaderTest {
     }
 
     @Test
-    void noMoreRequestsAreReadThanWanted() {
+    void readingStopsAtTheRequestLimit() {
         var input = bytes(PING.repeat(5));
         var reader = new RespReader(RespLimits.DEFAULT);
         long next = reader.read(input.address(), input.address() + input.length(), requests, 2);
@@ -106,14 +106,15 @@ class RespReaderTest {
     }
 
     @Test
-    void completeInlineCommandIsLimited() {
+    void oversizedInlineCommandIsRefused() {
         assertNull(error("a ".repeat(40_000) + "\n", RespLimits.DEFAULT));
         assertEquals("Protocol error: too big inline request", error("a ".repeat(70_000) + "\n", RespLimits.DEFAULT));
-        assertEquals("Protocol error: too big inline request", error("a ".repeat(1_000) + "\n", RespLimits.MASTER));
+        assertEquals(
+                "Protocol error: too big inline request", error("a ".repeat(1_000) + "\n", RespLimits.FROM_MASTER));
     }
 
     @Test
-    void inlineCommandWithoutLineEndIsLimited() {
+    void oversizedInlineCommandIsRefusedBeforeItsLineEnds() {
         assertNull(error("x".repeat(64 * 1024), RespLimits.DEFAULT));
         assertEquals("Protocol error: too big inline request", error("x".repeat(64 * 1024 + 1), RespLimits.DEFAULT));
     }
@@ -179,7 +180,7 @@ class RespReaderTest {
     }
 
     @Test
-    void aNumberBeyondAnIntIsRefusedAtOnceWhateverItsSign() {
+    void numberOutsideTheIntRangeIsRefusedAtOnce() {
         for (String number : List.of("2147483648", "-2147483648", "-99999999999999999999")) {
             refusesWholeAndCut("*" + number, "Protocol error: invalid multibulk length");
             refusesWholeAndCut("*2\r\n$" + number, "Protocol error: invalid bulk length");

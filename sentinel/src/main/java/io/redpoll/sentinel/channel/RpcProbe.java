@@ -131,7 +131,7 @@ final class RpcProbe<Q, R> implements Probe {
                 if (PeerErrors.isMisconfigured(failure)) {
                     listener.onMisconfiguration(PeerErrors.describe(failure));
                 }
-                if (PeerErrors.isDenied(failure)) {
+                if (PeerErrors.isAccessDenied(failure)) {
                     // The next channel logs in again. An idle one would keep this connection for 5 seconds.
                     channel.shutdown();
                 }

@@ -122,7 +122,10 @@ public final class AutoRebalance implements AutoCloseable {
         if (isQuiet) {
             var plan = policy.planMoves(map.getShardsList(), loads.weights(), clock.nowNs());
             moveOrAdvise(
-                    mode, map, RebalancePolicy.stepsThatFit(plan, loads.bytes(), roomBytesByMaster(reports)), loads);
+                    mode,
+                    map,
+                    RebalancePolicy.stepsThatFit(plan, loads.byteCounts(), roomBytesByMaster(reports)),
+                    loads);
         }
     }
 
@@ -161,7 +164,7 @@ public final class AutoRebalance implements AutoCloseable {
             return;
         }
         if (mode == RebalanceMode.ON) {
-            move(map, policy.begin(plan, loads.bytes(), clock.nowNs()));
+            move(map, policy.begin(plan, loads.byteCounts(), clock.nowNs()));
         } else if (hasChanged) {
             events.logNotice("The load of the shards differs. cluster-auto-rebalance on would move " + wanted);
         }

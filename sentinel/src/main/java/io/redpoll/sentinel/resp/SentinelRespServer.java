@@ -178,12 +178,12 @@ public final class SentinelRespServer implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
-        users.onChange(peerServer::enforceChangedRights);
+        users.onChange(peerServer::endCallsWithRevokedRights);
         accounts.load(commands);
         if (AclConfig.of(directives).aclFile().isEmpty()) {
             var changed = new ChangedUsers(users, config.file());
             users.onChange(() -> {
-                peerServer.enforceChangedRights();
+                peerServer.endCallsWithRevokedRights();
                 changed.recordChanges();
             });
         }

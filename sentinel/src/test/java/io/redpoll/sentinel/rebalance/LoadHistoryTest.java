@@ -79,6 +79,6 @@ class LoadHistoryTest {
         var reply = SlotLoadsReply.newBuilder().addAllKeys(figures).addAllBytes(figures);
         var report = LoadHistory.Report.of(shard, reply.build());
         assertEquals(1, report.ownLoads().getBytesCount());
-        assertEquals(SLOT, history.add(Map.of(master, report), true).bytes()[SLOT]);
+        assertEquals(SLOT, history.add(Map.of(master, report), true).byteCounts()[SLOT]);
     }
 }

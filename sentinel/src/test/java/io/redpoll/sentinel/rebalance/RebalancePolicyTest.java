@@ -63,7 +63,7 @@ class RebalancePolicyTest {
         for (int i = 0; i < looks; i++) {
             var plan = look();
             if (!plan.steps().isEmpty()) {
-                for (var step : policy.begin(plan, loads.bytes(), nowNs)) {
+                for (var step : policy.begin(plan, loads.byteCounts(), nowNs)) {
                     slots.get(indexOf(step.source())).clear(step.slot());
                     slots.get(indexOf(step.target())).set(step.slot());
                     var lastNs = movedAtNs.put(step.slot(), nowNs);
@@ -122,8 +122,8 @@ class RebalancePolicyTest {
         assertTrue(moved <= HashSlot.COUNT, moved + " moves");
 
         nowNs += TimeUnit.HOURS.toNanos(2);
-        var keys = loads.keys();
-        var bytes = loads.bytes();
+        var keys = loads.keyCounts();
+        var bytes = loads.byteCounts();
         for (int i = 0; i < 20; i++) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                 loads.set(slot, keys[slot], bytes[slot], shares[slot] * (0.5 + random.nextDouble()));
@@ -211,8 +211,8 @@ class RebalancePolicyTest {
         slots.add(new BitSet());
         look();
 
-        var failed = policy.begin(look(), loads.bytes(), nowNs);
-        var next = policy.begin(look(), loads.bytes(), nowNs);
+        var failed = policy.begin(look(), loads.byteCounts(), nowNs);
+        var next = policy.begin(look(), loads.byteCounts(), nowNs);
 
         assertTrue(Collections.disjoint(failed, next));
     }
@@ -227,10 +227,10 @@ class RebalancePolicyTest {
         look();
         var plan = look();
 
-        assertEquals(plan, RebalancePolicy.stepsThatFit(plan, loads.bytes(), Map.of("master-0", 0L)));
+        assertEquals(plan, RebalancePolicy.stepsThatFit(plan, loads.byteCounts(), Map.of("master-0", 0L)));
         assertEquals(
                 plan.steps().subList(0, 10),
-                RebalancePolicy.stepsThatFit(plan, loads.bytes(), Map.of("master-1", 10_500L))
+                RebalancePolicy.stepsThatFit(plan, loads.byteCounts(), Map.of("master-1", 10_500L))
                         .steps());
     }
 }

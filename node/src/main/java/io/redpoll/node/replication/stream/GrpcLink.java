@@ -314,15 +314,15 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
         private void onFailure(Throwable failure) {
             // Operators search the log for these words.
-            var reason =
-                    (PeerErrors.isDenied(failure) ? "Unable to AUTH to MASTER: " : "") + PeerErrors.describe(failure);
+            var reason = (PeerErrors.isAccessDenied(failure) ? "Unable to AUTH to MASTER: " : "")
+                    + PeerErrors.describe(failure);
             if (PeerErrors.isNotRedpoll(failure)
                     && receiver.isMasterSetByOperator()
                     && !data.state().isClusterEnabled()) {
                 receiver.disconnect();
                 onMasterNeedsPsync.accept(GrpcLink.this);
-            } else if (requestStream == null && PeerErrors.isNotOffered(failure)) {
-                openStream(peerChannels.builderForData(master.host(), master.port()));
+            } else if (requestStream == null && PeerErrors.isMethodNotOffered(failure)) {
+                openStream(peerChannels.builderForMasterData(master.host(), master.port()));
             } else if (PeerErrors.isMisconfigured(failure)) {
                 receiver.warnAndReconnectLater(reason);
             } else {

@@ -15,7 +15,7 @@ final class RecordCheck {
 
     private final int databaseCount;
     private final CommandFinder finder;
-    private final RespReader reader = new RespReader(RespLimits.MASTER);
+    private final RespReader reader = new RespReader(RespLimits.FROM_MASTER);
     private final Requests requests = new Requests();
     private final Slice argumentSlice = new Slice();
 
