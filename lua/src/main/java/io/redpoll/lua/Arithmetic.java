@@ -5,7 +5,7 @@ public final class Arithmetic {
     private Arithmetic() {}
 
     /// @param isRepeatable whether the result must be the same on all processors
-    static double of(int operation, double a, double b, boolean isRepeatable) {
+    static double compute(int operation, double a, double b, boolean isRepeatable) {
         return switch (operation) {
             case Op.ADD -> a + b;
             case Op.SUB -> a - b;
@@ -36,9 +36,9 @@ public final class Arithmetic {
             return a * a;
         }
         if (Double.isNaN(a) && b != 0) {
-            return LuaNumbers.isNegative(a) && Math.abs(b % 2) == 1 ? -a : a;
+            return LuaNumbers.hasSignBit(a) && Math.abs(b % 2) == 1 ? -a : a;
         }
         double result = isRepeatable ? StrictMath.pow(a, b) : Math.pow(a, b);
-        return Double.isNaN(result) ? (Double.isNaN(b) ? b : LuaNumbers.MINUS_NOT_A_NUMBER) : result;
+        return Double.isNaN(result) ? (Double.isNaN(b) ? b : LuaNumbers.NEGATIVE_NAN) : result;
     }
 }

@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 public final class BaseLibrary {
     /// What `collectgarbage` returns for "setpause" and "setstepmul". The reference implementation returns the previous
     /// setting.
-    private static final double COLLECTOR_SETTING = 200;
+    private static final double REPORTED_GC_SETTING = 200;
     private static final double BYTES_PER_KILOBYTE = 1024;
 
     /// The buffer of `load` doubles as it grows, and is copied at the end.
-    private static final long COPIES_OF_READ_TEXT = 3;
+    private static final long LOAD_BUFFER_MEMORY_FACTOR = 3;
 
     private BaseLibrary() {}
 
@@ -54,7 +54,7 @@ public final class BaseLibrary {
 
     private static void assertTrue(HostCall call) {
         if (!LuaValues.isTrue(call.requireArgument(1))) {
-            var message = call.string(2, LuaString.of("assertion failed!"));
+            var message = call.stringArgument(2, LuaString.of("assertion failed!"));
             call.run().charge(3L * message.length()); // the copies made here
             throw call.error(DebugInfo.fromLatin1(DebugInfo.toLatin1(message)));
         }
@@ -62,23 +62,23 @@ public final class BaseLibrary {
     }
 
     private static double usedKilobytes(HostCall call) {
-        return call.run().memory() / BYTES_PER_KILOBYTE;
+        return call.run().usedBytes() / BYTES_PER_KILOBYTE;
     }
 
     private static void collectGarbage(HostCall call) {
-        String option = call.string(1, LuaString.of("collect")).excerpt();
-        call.int32(2, 0);
+        String option = call.stringArgument(1, LuaString.of("collect")).excerpt();
+        call.int32Argument(2, 0);
         switch (option) {
             case "stop", "restart", "collect" -> call.push(0);
             case "count" -> call.push(usedKilobytes(call));
             case "step" -> call.push(false);
-            case "setpause", "setstepmul" -> call.push(COLLECTOR_SETTING);
+            case "setpause", "setstepmul" -> call.push(REPORTED_GC_SETTING);
             default -> throw call.argumentError(1, "invalid option '" + option + "'");
         }
     }
 
     private static void error(HostCall call) {
-        int level = call.int32(2, 1);
+        int level = call.int32Argument(2, 1);
         var value = call.at(1);
         var text = LuaNumbers.asString(value);
         if (text == null || level <= 0) {
@@ -148,7 +148,7 @@ public final class BaseLibrary {
             call.push(count - 1);
             return;
         }
-        int index = call.int32(1);
+        int index = call.int32Argument(1);
         if (index < 0) {
             index = count + index;
         } else if (index > count) {
@@ -161,12 +161,12 @@ public final class BaseLibrary {
     }
 
     private static void toNumber(HostCall call) {
-        int radix = call.int32(2, 10);
+        int radix = call.int32Argument(2, 10);
         if (radix == 10) {
             call.push(LuaNumbers.asNumber(call.requireArgument(1)));
             return;
         }
-        var text = call.string(1);
+        var text = call.stringArgument(1);
         if (radix < Character.MIN_RADIX || radix > Character.MAX_RADIX) {
             throw call.argumentError(2, "base out of range");
         }
@@ -175,7 +175,7 @@ public final class BaseLibrary {
 
     private static void toText(HostCall call) {
         var value = call.requireArgument(1);
-        var handler = Metamethod.TOSTRING.of(call.run(), value);
+        var handler = Metamethod.TOSTRING.handlerFor(call.run(), value);
         if (handler != null) {
             call.push(LuaCalls.callBack(call, handler, value));
         } else if (value instanceof LuaString) {
@@ -187,8 +187,8 @@ public final class BaseLibrary {
 
     private static void unpack(HostCall call) {
         var table = call.table(1);
-        int from = call.int32(2, 1);
-        int to = call.at(3) == null ? table.length() : call.int32(3);
+        int from = call.int32Argument(2, 1);
+        int to = call.at(3) == null ? table.length() : call.int32Argument(3);
         if (from > to) {
             return;
         }
@@ -203,13 +203,13 @@ public final class BaseLibrary {
     }
 
     private static void loadString(HostCall call) {
-        var source = call.string(1);
-        compile(call, source, call.string(2, source));
+        var source = call.stringArgument(1);
+        compile(call, source, call.stringArgument(2, source));
     }
 
     private static void load(HostCall call) {
-        var name = call.string(2, LuaString.of("=(load)"));
-        var reader = call.function(1);
+        var name = call.stringArgument(2, LuaString.of("=(load)"));
+        var reader = call.functionArgument(1);
         var run = call.run();
         var savedState = new ProtectedCallState(run, call.coroutine().top);
         LuaString source;
@@ -235,17 +235,17 @@ public final class BaseLibrary {
             }
             var bytes = LuaNumbers.asString(piece);
             if (bytes == null || bytes.length() == 0) {
-                run.holdBytes(-(COPIES_OF_READ_TEXT - 1) * text.size()); // the result is compiled next
+                run.holdBytes(-(LOAD_BUFFER_MEMORY_FACTOR - 1) * text.size()); // the result is compiled next
                 return LuaString.wrap(text.toByteArray());
             }
-            run.chargeAndHold(COPIES_OF_READ_TEXT * bytes.length());
+            run.chargeAndHold(LOAD_BUFFER_MEMORY_FACTOR * bytes.length());
             text.writeBytes(bytes.bytes());
         }
     }
 
     private static void compile(HostCall call, LuaString source, LuaString name) {
         var run = call.run();
-        long expectedBytes = LuaCode.bytesToCompile(source);
+        long expectedBytes = LuaCode.heapBytesForCompiling(source);
         run.charge(expectedBytes);
         CompilerMemoryCheck check = (bytes, newBytes) -> {
             if (bytes > expectedBytes) {
@@ -327,7 +327,7 @@ public final class BaseLibrary {
     /// it is called again with that error.
     private static @Nullable Object callErrorHandler(LuaRun run, LuaError error, @Nullable Object handler) {
         var last = error;
-        while (last.callsHandler()) {
+        while (last.invokesErrorHandler()) {
             if (!(handler instanceof LuaFunction)) {
                 return LuaError.ofHandlerFailure().value();
             }

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// the beginning.
 public final class CapturedVariables {
     /// More tables and functions count as changed, because visiting each takes memory that is charged to nobody.
-    private static final int OBJECTS_MAX = 1 << 14;
+    private static final int VISITED_OBJECTS_MAX = 1 << 14;
 
     private final List<LuaFunction> functions;
     private final OptionalLong initialHash;
@@ -40,16 +40,16 @@ public final class CapturedVariables {
         /// The odd number closest to 2^64 divided by the golden ratio.
         private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L;
 
-        private final Set<Object> seen = Collections.newSetFromMap(new IdentityHashMap<>());
-        private final ArrayDeque<Object> pending = new ArrayDeque<>();
+        private final Set<Object> seenObjects = Collections.newSetFromMap(new IdentityHashMap<>());
+        private final ArrayDeque<Object> pendingObjects = new ArrayDeque<>();
         private long hash;
         private boolean hasHiddenState;
 
         /// Returns nothing if there are too many objects, or if one has state that is not visible here.
         OptionalLong of(List<LuaFunction> functions) {
             functions.forEach(this::add);
-            while (!pending.isEmpty() && !hasTooManyObjects()) {
-                var next = pending.remove();
+            while (!pendingObjects.isEmpty() && !hasTooManyObjects()) {
+                var next = pendingObjects.remove();
                 mix(System.identityHashCode(next));
                 if (next instanceof LuaClosure closure) {
                     for (var upvalue : closure.upvalues) {
@@ -67,14 +67,16 @@ public final class CapturedVariables {
         }
 
         private boolean hasTooManyObjects() {
-            return seen.size() > OBJECTS_MAX;
+            return seenObjects.size() > VISITED_OBJECTS_MAX;
         }
 
         private void add(@Nullable Object value) {
             mix(value instanceof Double number ? ~Double.doubleToLongBits(number) : System.identityHashCode(value));
             hasHiddenState |= value instanceof HostFunction function && function.capturedValues.length > 0;
-            if ((value instanceof LuaClosure || value instanceof LuaTable) && !hasTooManyObjects() && seen.add(value)) {
-                pending.add(value);
+            if ((value instanceof LuaClosure || value instanceof LuaTable)
+                    && !hasTooManyObjects()
+                    && seenObjects.add(value)) {
+                pendingObjects.add(value);
             }
         }
 

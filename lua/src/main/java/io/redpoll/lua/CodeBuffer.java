@@ -42,7 +42,7 @@ final class CodeBuffer {
     }
 
     /// Whether the next instruction may be merged with the previous one, because no jump leads between them.
-    boolean mayMerge() {
+    boolean mayMergeWithPrevious() {
         return pc > lastJumpTarget;
     }
 
@@ -100,7 +100,7 @@ final class CodeBuffer {
         return pc;
     }
 
-    private void setTarget(int jump, int target) throws LuaSyntaxError {
+    private void setJumpTarget(int jump, int target) throws LuaSyntaxError {
         int offset = target - (jump + 1);
         if (Math.abs(offset) > Op.JUMP_MAX) {
             throw lexer.error("control structure too long");
@@ -115,24 +115,24 @@ final class CodeBuffer {
 
     /// The index of the instruction that controls a jump: the test before the jump if there is one, otherwise the jump
     /// itself.
-    int controlInstruction(int jump) {
-        return jump >= 1 && Op.isTest(Op.of(code[jump - 1])) ? jump - 1 : jump;
+    int jumpControlPc(int jump) {
+        return jump >= 1 && Op.isTest(Op.opcodeOf(code[jump - 1])) ? jump - 1 : jump;
     }
 
     /// Whether any jump in the list produces no value, because its test is not a TESTSET.
-    boolean needsValue(int jumpList) {
+    boolean hasJumpWithoutValue(int jumpList) {
         for (int jump = jumpList; jump != NO_JUMP; jump = nextJump(jump)) {
-            if (Op.of(code[controlInstruction(jump)]) != Op.TESTSET) {
+            if (Op.opcodeOf(code[jumpControlPc(jump)]) != Op.TESTSET) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean patchTest(int jump, int register) {
-        int at = controlInstruction(jump);
+    private boolean tryPatchTestSetRegister(int jump, int register) {
+        int at = jumpControlPc(jump);
         int instruction = code[at];
-        if (Op.of(instruction) != Op.TESTSET) {
+        if (Op.opcodeOf(instruction) != Op.TESTSET) {
             return false;
         }
         code[at] = register != Op.NO_REGISTER && register != Op.b(instruction)
@@ -143,7 +143,7 @@ final class CodeBuffer {
 
     void removeJumpValues(int jumpList) {
         for (int jump = jumpList; jump != NO_JUMP; jump = nextJump(jump)) {
-            patchTest(jump, Op.NO_REGISTER);
+            tryPatchTestSetRegister(jump, Op.NO_REGISTER);
         }
     }
 
@@ -153,7 +153,7 @@ final class CodeBuffer {
         int jump = list;
         while (jump != NO_JUMP) {
             int next = nextJump(jump);
-            setTarget(jump, patchTest(jump, register) ? withValue : withoutValue);
+            setJumpTarget(jump, tryPatchTestSetRegister(jump, register) ? withValue : withoutValue);
             jump = next;
         }
     }
@@ -179,7 +179,7 @@ final class CodeBuffer {
         if (first == NO_JUMP) {
             return second;
         }
-        setTarget(lastJumpOfList[first], second);
+        setJumpTarget(lastJumpOfList[first], second);
         lastJumpOfList[first] = lastJumpOfList[second];
         return first;
     }

@@ -57,7 +57,7 @@ final class ControlFlow {
 
     /// The target of a backward jump; NO_TARGET for any other instruction.
     static int backwardJumpTarget(int[] code, int pc) {
-        int operation = Op.of(code[pc]);
+        int operation = Op.opcodeOf(code[pc]);
         boolean isBack = (operation == Op.JMP || operation == Op.FORLOOP) && Op.jumpOffset(code[pc]) < 0;
         return isBack ? pc + 1 + Op.jumpOffset(code[pc]) : NO_TARGET;
     }
@@ -80,7 +80,7 @@ final class ControlFlow {
         if (firstPc == 0) {
             bytecode.goto_(labels[0]);
         } else {
-            bytecode.loadConstant(Interpreter.ENTERED).ireturn();
+            bytecode.loadConstant(Interpreter.CALL_ENTERED).ireturn();
         }
         for (var entry : cases) {
             int pc = entry.caseValue();
@@ -88,7 +88,7 @@ final class ControlFlow {
             for (int register = 0; register < prototype.stackSize; register++) {
                 if (types.isNumber(pc, register) && types.isLive(pc, register)) {
                     registers.loadSlot(register);
-                    registers.unbox();
+                    registers.emitUnbox();
                     bytecode.dstore(numberLocal(register));
                 }
             }
@@ -97,7 +97,7 @@ final class ControlFlow {
     }
 
     /// Marks the start of an instruction, so that others can jump to it.
-    void begin(int pc) {
+    void bindInstructionLabel(int pc) {
         bytecode.labelBinding(labels[pc]);
     }
 
@@ -129,7 +129,7 @@ final class ControlFlow {
 
     /// Stores numbers in the stack, if the next instruction expects them there.
     void boxNumbersForNext(int pc, int next) {
-        var numbers = types.numbersAfter(pc, next);
+        var numbers = types.numberRegistersAfter(pc, next);
         for (int register = numbers.nextSetBit(0); register >= 0; register = numbers.nextSetBit(register + 1)) {
             if (types.isLive(next, register) && !(isTranslated(next) && types.isNumber(next, register))) {
                 registers.storeBoxed(register);
@@ -139,8 +139,8 @@ final class ControlFlow {
 
     /// Returns to the interpreter; all registers are in the stack.
     void emitExitToInterpreter(int next) {
-        registers.setPc(next - 1);
-        bytecode.loadConstant(Interpreter.ENTERED).ireturn();
+        registers.emitSetPc(next - 1);
+        bytecode.loadConstant(Interpreter.CALL_ENTERED).ireturn();
     }
 
     boolean isTranslated(int pc) {

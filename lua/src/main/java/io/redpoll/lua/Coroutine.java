@@ -19,7 +19,7 @@ public final class Coroutine extends LuaObject {
     /// The limit on nested calls before the first stack overflow; `FRAMES_MAX` is the limit after it. Both are as
     /// in the reference implementation, whose array of calls doubles from 8 up to 16384. The next doubling would
     /// exceed its limit of 20000, so it is an overflow; after that, the array has exactly 20000 entries.
-    private static final int FRAMES_MAX_AT_FIRST = 16384;
+    private static final int INITIAL_FRAMES_MAX = 16384;
 
     private static final int FRAMES_MAX = 20000;
     /// The limit on nested calls while a stack overflow is being handled. It leaves room for the calls of error
@@ -40,7 +40,7 @@ public final class Coroutine extends LuaObject {
     int top;
     CallFrame[] frames = new CallFrame[4];
     int callDepth;
-    private int framesMax = FRAMES_MAX_AT_FIRST;
+    private int framesMax = INITIAL_FRAMES_MAX;
     private final ArrayList<Upvalue> openUpvalues = new ArrayList<>();
 
     Status status = Status.SUSPENDED;
@@ -188,7 +188,7 @@ public final class Coroutine extends LuaObject {
     }
 
     /// Clears the stack above the top and the frames of ended calls, so that their values can be garbage-collected.
-    private void clearUnused() {
+    private void clearUnusedSlotsAndFrames() {
         int used = Math.max(top, callDepth > 0 ? frames[callDepth].top : 0);
         for (int i = 1; i < callDepth; i++) {
             used = Math.max(used, frames[i].top);
@@ -218,7 +218,7 @@ public final class Coroutine extends LuaObject {
 
     @Override
     void countReferences(LiveMemory memory) {
-        clearUnused();
+        clearUnusedSlotsAndFrames();
         for (var value : stack) {
             memory.countValue(value);
         }

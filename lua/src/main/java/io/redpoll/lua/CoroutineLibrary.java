@@ -13,7 +13,7 @@ final class CoroutineLibrary {
         table.put(run, "running", new HostFunction(CoroutineLibrary::running));
         table.put(run, "status", new HostFunction(CoroutineLibrary::status));
         table.put(run, "wrap", new HostFunction(CoroutineLibrary::wrap));
-        table.put(run, "yield", new HostFunction(CoroutineLibrary::suspend));
+        table.put(run, "yield", new HostFunction(CoroutineLibrary::yieldToResumer));
         return table;
     }
 
@@ -53,7 +53,7 @@ final class CoroutineLibrary {
             from.push(call.run().newString("cannot resume " + statusOf(coroutine) + " coroutine"));
             return false;
         }
-        if (coroutine.top + count > LuaRun.HOST_STACK_MAX) {
+        if (coroutine.top + count > LuaRun.HOST_STACK_SLOTS_MAX) {
             throw call.error("too many arguments to resume");
         }
         boolean succeeded;
@@ -113,7 +113,7 @@ final class CoroutineLibrary {
         return succeeded;
     }
 
-    private static void suspend(HostCall call) {
+    private static void yieldToResumer(HostCall call) {
         var coroutine = call.coroutine();
         if (coroutine.resumer == null || call.run().javaCallDepth > coroutine.javaCallDepthAtResume) {
             throw call.run().error("attempt to yield across metamethod/C-call boundary");

@@ -69,7 +69,7 @@ final class DebugInfo {
     /// The name of the function that the instruction at `pc` calls; null if unknown.
     static @Nullable Name calleeName(Prototype prototype, int pc) {
         int instruction = prototype.code[pc];
-        return switch (Op.of(instruction)) {
+        return switch (Op.opcodeOf(instruction)) {
             case Op.CALL, Op.TAILCALL, Op.TFORLOOP -> variableName(prototype, pc, Op.a(instruction));
             default -> null;
         };
@@ -82,8 +82,9 @@ final class DebugInfo {
             return new Name("local", local);
         }
         int instruction = prototype.code[lastSetterPc(prototype, pc, register)];
-        return switch (Op.of(instruction)) {
-            case Op.GETGLOBAL -> new Name("global", constantName(prototype, Op.bx(instruction) + Op.FIRST_CONSTANT));
+        return switch (Op.opcodeOf(instruction)) {
+            case Op.GETGLOBAL ->
+                new Name("global", constantName(prototype, Op.bx(instruction) + Op.FIRST_CONSTANT_OPERAND));
             case Op.MOVE ->
                 Op.b(instruction) < Op.a(instruction) ? variableName(prototype, pc, Op.b(instruction)) : null;
             case Op.GETTABLE -> new Name("field", constantName(prototype, Op.c(instruction)));
@@ -94,8 +95,8 @@ final class DebugInfo {
     }
 
     private static LuaString constantName(Prototype prototype, int operand) {
-        return operand >= Op.FIRST_CONSTANT
-                        && prototype.constants[operand - Op.FIRST_CONSTANT] instanceof LuaString text
+        return operand >= Op.FIRST_CONSTANT_OPERAND
+                        && prototype.constants[operand - Op.FIRST_CONSTANT_OPERAND] instanceof LuaString text
                 ? text
                 : LuaString.of("?");
     }
@@ -107,7 +108,7 @@ final class DebugInfo {
         int last = code.length - 1;
         for (int pc = 0; pc < pcEnd; pc++) {
             int instruction = code[pc];
-            int operation = Op.of(instruction);
+            int operation = Op.opcodeOf(instruction);
             int a = Op.a(instruction);
             if (Op.setsA(operation) && a == register) {
                 last = pc;

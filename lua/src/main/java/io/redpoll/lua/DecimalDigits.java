@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 public final class DecimalDigits {
     private static final int FAST_PATH_DIGITS_MAX = 15;
     /// Numbers with a smaller decimal exponent may be subnormal, and so have less precision.
-    private static final int NORMAL_POINT_MIN = -300;
+    private static final int NORMAL_EXPONENT_MIN = -300;
     private static final long WHOLE_NUMBER_MAX = 1_000_000_000_000_000L;
 
     private byte[] digits;
@@ -97,7 +97,7 @@ public final class DecimalDigits {
 
     /// Rounds to this many digits. Returns false if the available digits are not enough to decide how to round.
     private boolean tryRound(int digitCount, boolean isExact) {
-        if (!isExact && pointPosition < NORMAL_POINT_MIN) {
+        if (!isExact && pointPosition < NORMAL_EXPONENT_MIN) {
             return false;
         }
         if (digitCount >= count) {

@@ -66,7 +66,7 @@ final class Expression {
         return kind == Kind.NUMBER && trueJumps == CodeBuffer.NO_JUMP && falseJumps == CodeBuffer.NO_JUMP;
     }
 
-    boolean hasManyResults() {
+    boolean mayHaveMultipleResults() {
         return kind == Kind.CALL || kind == Kind.VARARG;
     }
 }

@@ -30,7 +30,7 @@ final class ExpressionParser {
         int count = 1;
         parseExpression(last);
         while (tokens.skipIf(',')) {
-            function.toNextRegister(last);
+            function.emitToNextRegister(last);
             last.set(Kind.VOID, 0);
             parseExpression(last);
             count++;
@@ -112,7 +112,7 @@ final class ExpressionParser {
             switch (lexer.token) {
                 case '.' -> field(e);
                 case '[' -> {
-                    function.toAnyRegister(e);
+                    function.emitToAnyRegister(e);
                     function.makeIndexed(e, parseBracketedKey());
                 }
                 case ':' -> {
@@ -121,7 +121,7 @@ final class ExpressionParser {
                     parseCallArguments(e);
                 }
                 case '(', Token.STRING, '{' -> {
-                    function.toNextRegister(e);
+                    function.emitToNextRegister(e);
                     parseCallArguments(e);
                 }
                 default -> {
@@ -153,7 +153,7 @@ final class ExpressionParser {
     }
 
     void field(Expression e) throws LuaSyntaxError {
-        function.toAnyRegister(e);
+        function.emitToAnyRegister(e);
         lexer.nextToken();
         function.makeIndexed(e, parseNameAsKey());
     }
@@ -165,7 +165,7 @@ final class ExpressionParser {
     Expression parseBracketedKey() throws LuaSyntaxError {
         lexer.nextToken();
         var key = parseExpression();
-        function.toValue(key);
+        function.emitAsValue(key);
         tokens.expectAndSkip(']');
         return key;
     }
@@ -194,11 +194,11 @@ final class ExpressionParser {
         }
         int base = callee.registerOrIndex;
         int count;
-        if (last.hasManyResults()) {
+        if (last.mayHaveMultipleResults()) {
             count = FunctionBuilder.ALL_RESULTS;
         } else {
             if (last.kind != Kind.VOID) {
-                function.toNextRegister(last);
+                function.emitToNextRegister(last);
             }
             count = function.firstFreeRegister - (base + 1);
         }

@@ -14,7 +14,7 @@ final class FunctionBuilder {
     private static final int LOCALS_MAX = 200;
     private static final int REGISTERS_MAX = 250;
     private static final int ITEMS_PER_SETLIST = 50;
-    private static final int GLOBAL = -1;
+    private static final int GLOBAL_VARIABLE_INDEX = -1;
     private static final Prototype[] NO_FUNCTIONS = {};
 
     /// A block with its local variables.
@@ -61,7 +61,7 @@ final class FunctionBuilder {
     private final HashMap<Object, Integer> indexByConstant = new HashMap<>();
 
     /// Apart from the strings, because a map searches colliding keys quickly only if it can compare them.
-    private final HashMap<Object, Integer> indexByNumber = new HashMap<>();
+    private final HashMap<Object, Integer> constantIndexByNumber = new HashMap<>();
 
     private final ArrayList<Prototype> nestedFunctions = new ArrayList<>();
     private final ArrayList<Variable> locals = new ArrayList<>();
@@ -69,8 +69,8 @@ final class FunctionBuilder {
     private final ArrayList<Capture> captures = new ArrayList<>();
     private final ArrayList<LuaString> upvalueNames = new ArrayList<>();
 
-    /// Caches what each non-local name refers to: the index of an upvalue, or [#GLOBAL]. The result does not change
-    /// while the function is compiled, and a search through all enclosing functions is slow.
+    /// Caches what each non-local name refers to: the index of an upvalue, or [#GLOBAL_VARIABLE_INDEX]. The result
+    /// does not change while the function is compiled, and a search through all enclosing functions is slow.
     private final HashMap<LuaString, Integer> upvalueIndexByName = new HashMap<>();
 
     int activeLocalCount;
@@ -129,7 +129,7 @@ final class FunctionBuilder {
         while (activeLocals.size() > activeLocalCount + position) {
             activeLocals.removeLast();
         }
-        lexer.chargeMemory(Lexer.ENTRY_BYTES);
+        lexer.chargeMemory(Lexer.SYMBOL_ENTRY_BYTES);
         var local = new Variable(name);
         locals.add(local);
         activeLocals.add(local);
@@ -144,7 +144,7 @@ final class FunctionBuilder {
 
     /// Starts the debug range of the newest variable at the next instruction, so that error messages name it only from
     /// there on.
-    void startLastLocalHere() {
+    void startDebugRangeOfLastLocal() {
         activeLocals.get(activeLocalCount - 1).startPc = code.instructionCount();
     }
 
@@ -187,11 +187,11 @@ final class FunctionBuilder {
         if (cached == null) {
             cached = enclosing.resolveVariable(name, result, false)
                     ? findOrAddUpvalue(name, new Capture(result.kind == Kind.LOCAL, result.registerOrIndex))
-                    : GLOBAL;
-            lexer.chargeMemory(Lexer.ENTRY_BYTES / 2);
+                    : GLOBAL_VARIABLE_INDEX;
+            lexer.chargeMemory(Lexer.SYMBOL_ENTRY_BYTES / 2);
             upvalueIndexByName.put(name, cached);
         }
-        if (cached == GLOBAL) {
+        if (cached == GLOBAL_VARIABLE_INDEX) {
             return false;
         }
         result.set(Kind.UPVALUE, cached);
@@ -233,12 +233,12 @@ final class FunctionBuilder {
 
     void emitLoadNil(int from, int count) throws LuaSyntaxError {
         int previousPc = code.instructionCount() - 1;
-        if (code.mayMerge()) {
+        if (code.mayMergeWithPrevious()) {
             if (previousPc < 0) {
                 if (from >= activeLocalCount) {
                     return;
                 }
-            } else if (Op.of(code.instructionAt(previousPc)) == Op.LOADNIL) {
+            } else if (Op.opcodeOf(code.instructionAt(previousPc)) == Op.LOADNIL) {
                 int first = Op.a(code.instructionAt(previousPc));
                 int last = Op.b(code.instructionAt(previousPc));
                 if (first <= from && from <= last + 1) {
@@ -272,7 +272,7 @@ final class FunctionBuilder {
     }
 
     private void releaseRegister(int register) {
-        if (register < Op.FIRST_CONSTANT && register >= activeLocalCount) {
+        if (register < Op.FIRST_CONSTANT_OPERAND && register >= activeLocalCount) {
             firstFreeRegister--;
         }
     }
@@ -294,7 +294,7 @@ final class FunctionBuilder {
     }
 
     private int addConstant(Object key, @Nullable Object value) throws LuaSyntaxError {
-        var index = key instanceof Double ? indexByNumber : indexByConstant;
+        var index = key instanceof Double ? constantIndexByNumber : indexByConstant;
         var cached = index.get(key);
         if (cached != null) {
             return cached;
@@ -302,7 +302,7 @@ final class FunctionBuilder {
         if (constants.size() > Op.BX_MAX) {
             throw lexer.errorWithoutToken("constant table overflow");
         }
-        lexer.chargeMemory(Lexer.ENTRY_BYTES);
+        lexer.chargeMemory(Lexer.SYMBOL_ENTRY_BYTES);
         constants.add(value);
         index.put(key, constants.size() - 1);
         return constants.size() - 1;
@@ -385,7 +385,7 @@ final class FunctionBuilder {
         return code.emit(Op.encodeAbc(Op.LOADBOOL, register, value, skip));
     }
 
-    private void toRegister(Expression e, int register) throws LuaSyntaxError {
+    private void emitToRegister(Expression e, int register) throws LuaSyntaxError {
         loadIntoRegister(e, register);
         if (e.kind == Kind.JUMP) {
             e.trueJumps = code.joinJumpLists(e.trueJumps, e.registerOrIndex);
@@ -393,7 +393,7 @@ final class FunctionBuilder {
         if (e.hasJumps()) {
             int setsFalse = CodeBuffer.NO_JUMP;
             int setsTrue = CodeBuffer.NO_JUMP;
-            if (code.needsValue(e.trueJumps) || code.needsValue(e.falseJumps)) {
+            if (code.hasJumpWithoutValue(e.trueJumps) || code.hasJumpWithoutValue(e.falseJumps)) {
                 int skipJump = e.kind == Kind.JUMP ? CodeBuffer.NO_JUMP : code.emitJump();
                 setsFalse = emitLoadBoolean(register, 0, 1);
                 setsTrue = emitLoadBoolean(register, 1, 0);
@@ -406,98 +406,98 @@ final class FunctionBuilder {
         e.set(Kind.FIXED, register);
     }
 
-    void toNextRegister(Expression e) throws LuaSyntaxError {
+    void emitToNextRegister(Expression e) throws LuaSyntaxError {
         emitVariableRead(e);
         releaseRegisterOf(e);
         reserveRegisters(1);
-        toRegister(e, firstFreeRegister - 1);
+        emitToRegister(e, firstFreeRegister - 1);
     }
 
-    int toAnyRegister(Expression e) throws LuaSyntaxError {
+    int emitToAnyRegister(Expression e) throws LuaSyntaxError {
         emitVariableRead(e);
         if (e.kind == Kind.FIXED) {
             if (!e.hasJumps()) {
                 return e.registerOrIndex;
             }
             if (e.registerOrIndex >= activeLocalCount) {
-                toRegister(e, e.registerOrIndex);
+                emitToRegister(e, e.registerOrIndex);
                 return e.registerOrIndex;
             }
         }
-        toNextRegister(e);
+        emitToNextRegister(e);
         return e.registerOrIndex;
     }
 
-    void toValue(Expression e) throws LuaSyntaxError {
+    void emitAsValue(Expression e) throws LuaSyntaxError {
         if (e.hasJumps()) {
-            toAnyRegister(e);
+            emitToAnyRegister(e);
         } else {
             emitVariableRead(e);
         }
     }
 
-    int toOperand(Expression e) throws LuaSyntaxError {
-        toValue(e);
+    int emitAsOperand(Expression e) throws LuaSyntaxError {
+        emitAsValue(e);
         switch (e.kind) {
             case NUMBER, TRUE, FALSE, NIL -> {
-                if (constants.size() < Op.FIRST_CONSTANT) {
+                if (constants.size() < Op.FIRST_CONSTANT_OPERAND) {
                     e.registerOrIndex = switch (e.kind) {
                         case NIL -> addConstant(Kind.NIL, null);
                         case NUMBER -> addConstant(e.number);
                         default -> addConstant(e.kind == Kind.TRUE, e.kind == Kind.TRUE);
                     };
                     e.kind = Kind.CONSTANT;
-                    return e.registerOrIndex + Op.FIRST_CONSTANT;
+                    return e.registerOrIndex + Op.FIRST_CONSTANT_OPERAND;
                 }
             }
             case CONSTANT -> {
-                if (e.registerOrIndex < Op.FIRST_CONSTANT) {
-                    return e.registerOrIndex + Op.FIRST_CONSTANT;
+                if (e.registerOrIndex < Op.FIRST_CONSTANT_OPERAND) {
+                    return e.registerOrIndex + Op.FIRST_CONSTANT_OPERAND;
                 }
             }
             default -> {}
         }
-        return toAnyRegister(e);
+        return emitToAnyRegister(e);
     }
 
-    void store(Expression variable, Expression e) throws LuaSyntaxError {
+    void emitAssignment(Expression variable, Expression e) throws LuaSyntaxError {
         switch (variable.kind) {
             case LOCAL -> {
                 releaseRegisterOf(e);
-                toRegister(e, variable.registerOrIndex);
+                emitToRegister(e, variable.registerOrIndex);
                 return;
             }
-            case UPVALUE -> code.emit(Op.encodeAbc(Op.SETUPVAL, toAnyRegister(e), variable.registerOrIndex, 0));
-            case GLOBAL -> code.emit(Op.encodeAbx(Op.SETGLOBAL, toAnyRegister(e), variable.registerOrIndex));
+            case UPVALUE -> code.emit(Op.encodeAbc(Op.SETUPVAL, emitToAnyRegister(e), variable.registerOrIndex, 0));
+            case GLOBAL -> code.emit(Op.encodeAbx(Op.SETGLOBAL, emitToAnyRegister(e), variable.registerOrIndex));
             default ->
-                code.emit(Op.encodeAbc(Op.SETTABLE, variable.registerOrIndex, variable.keyOperand, toOperand(e)));
+                code.emit(Op.encodeAbc(Op.SETTABLE, variable.registerOrIndex, variable.keyOperand, emitAsOperand(e)));
         }
         releaseRegisterOf(e);
     }
 
     void emitMethodLookup(Expression e, Expression key) throws LuaSyntaxError {
-        toAnyRegister(e);
+        emitToAnyRegister(e);
         releaseRegisterOf(e);
         int function = firstFreeRegister;
         reserveRegisters(2);
-        code.emit(Op.encodeAbc(Op.SELF, function, e.registerOrIndex, toOperand(key)));
+        code.emit(Op.encodeAbc(Op.SELF, function, e.registerOrIndex, emitAsOperand(key)));
         releaseRegisterOf(key);
         e.registerOrIndex = function;
         e.kind = Kind.FIXED;
     }
 
     void makeIndexed(Expression table, Expression key) throws LuaSyntaxError {
-        table.keyOperand = toOperand(key);
+        table.keyOperand = emitAsOperand(key);
         table.kind = Kind.INDEXED;
     }
 
     private void invertCondition(Expression e) {
-        int at = code.controlInstruction(e.registerOrIndex);
+        int at = code.jumpControlPc(e.registerOrIndex);
         code.set(at, Op.withA(code.instructionAt(at), Op.a(code.instructionAt(at)) == 0 ? 1 : 0));
     }
 
     private int emitJumpIf(Expression e, boolean condition) throws LuaSyntaxError {
-        if (e.kind == Kind.RELOCATABLE && Op.of(code.instructionAt(e.registerOrIndex)) == Op.NOT) {
+        if (e.kind == Kind.RELOCATABLE && Op.opcodeOf(code.instructionAt(e.registerOrIndex)) == Op.NOT) {
             int instruction = code.instructionAt(e.registerOrIndex);
             code.removeLast();
             return code.emitConditionalJump(Op.TEST, Op.b(instruction), 0, condition ? 0 : 1);
@@ -557,17 +557,17 @@ final class FunctionBuilder {
 
     void negate(Expression e) throws LuaSyntaxError {
         if (!e.isNumeral()) {
-            toAnyRegister(e);
+            emitToAnyRegister(e);
         }
-        emitArithmetic(Op.UNM, e, zero());
+        emitArithmetic(Op.UNM, e, zeroConstant());
     }
 
     void length(Expression e) throws LuaSyntaxError {
-        toAnyRegister(e);
-        emitArithmetic(Op.LEN, e, zero());
+        emitToAnyRegister(e);
+        emitArithmetic(Op.LEN, e, zeroConstant());
     }
 
-    private static Expression zero() {
+    private static Expression zeroConstant() {
         return new Expression().set(Kind.NUMBER, 0);
     }
 
@@ -576,13 +576,13 @@ final class FunctionBuilder {
         switch (operator) {
             case AND -> fallThroughIfTrue(left);
             case OR -> fallThroughIfFalse(left);
-            case CONCAT -> toNextRegister(left);
+            case CONCAT -> emitToNextRegister(left);
             case ADD, SUB, MUL, DIV, MOD, POW -> {
                 if (!left.isNumeral()) {
-                    toOperand(left);
+                    emitAsOperand(left);
                 }
             }
-            default -> toOperand(left);
+            default -> emitAsOperand(left);
         }
     }
 
@@ -600,8 +600,9 @@ final class FunctionBuilder {
                 left.set(right);
             }
             case CONCAT -> {
-                toValue(right);
-                if (right.kind == Kind.RELOCATABLE && Op.of(code.instructionAt(right.registerOrIndex)) == Op.CONCAT) {
+                emitAsValue(right);
+                if (right.kind == Kind.RELOCATABLE
+                        && Op.opcodeOf(code.instructionAt(right.registerOrIndex)) == Op.CONCAT) {
                     releaseRegisterOf(left);
                     code.set(
                             right.registerOrIndex,
@@ -609,7 +610,7 @@ final class FunctionBuilder {
                     left.kind = Kind.RELOCATABLE;
                     left.registerOrIndex = right.registerOrIndex;
                 } else {
-                    toNextRegister(right);
+                    emitToNextRegister(right);
                     emitArithmetic(Op.CONCAT, left, right);
                 }
             }
@@ -631,7 +632,7 @@ final class FunctionBuilder {
         if (operation == Op.LEN || operation == Op.CONCAT) {
             return false;
         }
-        double result = Arithmetic.of(operation, a, b, true);
+        double result = Arithmetic.compute(operation, a, b, true);
         if (Double.isNaN(result)) {
             return false;
         }
@@ -646,8 +647,8 @@ final class FunctionBuilder {
         if (tryFoldConstants(operation, left, right)) {
             return;
         }
-        int b = operation == Op.UNM || operation == Op.LEN ? 0 : toOperand(right);
-        int a = toOperand(left);
+        int b = operation == Op.UNM || operation == Op.LEN ? 0 : emitAsOperand(right);
+        int a = emitAsOperand(left);
         if (a > b) {
             releaseRegisterOf(left);
             releaseRegisterOf(right);
@@ -660,8 +661,8 @@ final class FunctionBuilder {
 
     private void emitComparison(int operation, boolean condition, Expression left, Expression right)
             throws LuaSyntaxError {
-        int a = toOperand(left);
-        int b = toOperand(right);
+        int a = emitAsOperand(left);
+        int b = emitAsOperand(right);
         releaseRegisterOf(right);
         releaseRegisterOf(left);
         boolean isSwapped = !condition && operation != Op.EQ;
@@ -684,7 +685,7 @@ final class FunctionBuilder {
         firstFreeRegister = table + 1;
     }
 
-    static boolean isBatchFull(int pendingItemCount) {
+    static boolean isSetListBatchFull(int pendingItemCount) {
         return pendingItemCount == ITEMS_PER_SETLIST;
     }
 }

@@ -80,7 +80,7 @@ final class FunctionCompiler {
         for (int pc = from; pc <= to; pc = types.nextPc(pc)) {
             loops += types.isReachable(pc) && ControlFlow.backwardJumpTarget(prototype.code, pc) >= from ? 1 : 0;
             int instruction = prototype.code[pc];
-            if (Op.of(instruction) == Op.FORPREP || Op.of(instruction) == Op.FORLOOP) {
+            if (Op.opcodeOf(instruction) == Op.FORPREP || Op.opcodeOf(instruction) == Op.FORLOOP) {
                 int a = Op.a(instruction);
                 if (types.isCaptured(a) || types.isCaptured(a + 1) || types.isCaptured(a + 2)) {
                     return null;

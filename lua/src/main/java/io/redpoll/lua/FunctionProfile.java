@@ -50,7 +50,7 @@ final class FunctionProfile {
 
     /// The compiled code that can be entered at the target of a backward jump, null if there is none.
     @Nullable
-    CompiledFunction compiledAt(int target) {
+    CompiledFunction compiledCodeAt(int target) {
         var compiledLoops = compiledLoopsByPc;
         return compiledFunction != null || compiledLoops == null ? compiledFunction : compiledLoops[target];
     }

@@ -70,7 +70,7 @@ public final class HostCall {
         return at(number);
     }
 
-    public double number(int number) {
+    public double numberArgument(int number) {
         var value = at(number);
         if (value instanceof Double direct) {
             return direct;
@@ -83,12 +83,12 @@ public final class HostCall {
     }
 
     /// A number without its fraction, converted as in C.
-    public long integer(int number) {
-        return toInteger(number(number));
+    public long integerArgument(int number) {
+        return toInteger(numberArgument(number));
     }
 
-    public long integer(int number, long otherwise) {
-        return at(number) == null ? otherwise : integer(number);
+    public long integerArgument(int number, long otherwise) {
+        return at(number) == null ? otherwise : integerArgument(number);
     }
 
     /// Converts a double to a 64-bit integer as in C: a value that does not fit becomes `Long.MIN_VALUE`.
@@ -97,16 +97,16 @@ public final class HostCall {
     }
 
     /// The low 32 bits of an integer, as for a cast in C.
-    public int int32(int number) {
-        return (int) integer(number);
+    public int int32Argument(int number) {
+        return (int) integerArgument(number);
     }
 
-    public int int32(int number, int otherwise) {
-        return at(number) == null ? otherwise : int32(number);
+    public int int32Argument(int number, int otherwise) {
+        return at(number) == null ? otherwise : int32Argument(number);
     }
 
     /// A string; a number is converted to one.
-    public LuaString string(int number) {
+    public LuaString stringArgument(int number) {
         var value = at(number);
         if (value instanceof LuaString direct) {
             return direct;
@@ -119,8 +119,8 @@ public final class HostCall {
         return converted;
     }
 
-    public LuaString string(int number, LuaString otherwise) {
-        return at(number) == null ? otherwise : string(number);
+    public LuaString stringArgument(int number, LuaString otherwise) {
+        return at(number) == null ? otherwise : stringArgument(number);
     }
 
     public LuaTable table(int number) {
@@ -130,7 +130,7 @@ public final class HostCall {
         throw typeError(number, "table");
     }
 
-    public LuaFunction function(int number) {
+    public LuaFunction functionArgument(int number) {
         if (at(number) instanceof LuaFunction function) {
             return function;
         }
@@ -150,7 +150,7 @@ public final class HostCall {
     }
 
     /// Inserts a result before those pushed so far.
-    public void pushFirst(@Nullable Object value) {
+    public void prependResult(@Nullable Object value) {
         coroutine.push(null);
         System.arraycopy(
                 coroutine.stack,
@@ -173,7 +173,8 @@ public final class HostCall {
 
     /// Makes room for this many results. Returns false if that is more than a C function in Lua 5.1 could return.
     public boolean tryReserveResults(int resultCount) {
-        if (resultCount > LuaRun.HOST_STACK_MAX || coroutine.top - base + resultCount > LuaRun.HOST_STACK_MAX) {
+        if (resultCount > LuaRun.HOST_STACK_SLOTS_MAX
+                || coroutine.top - base + resultCount > LuaRun.HOST_STACK_SLOTS_MAX) {
             return false;
         }
         coroutine.reserveStack(resultCount);

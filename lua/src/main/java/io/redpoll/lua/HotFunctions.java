@@ -18,10 +18,10 @@ final class HotFunctions {
 
     /// The limit for the memory of all compiled classes. It is outside the heap, but the size of the heap follows
     /// the memory of the process.
-    static final long CLASSES_BYTES_MAX =
+    static final long COMPILED_CLASS_BYTES_MAX =
             Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8);
 
-    private static final AtomicLong CLASSES_BYTES = new AtomicLong();
+    private static final AtomicLong COMPILED_CLASS_BYTES = new AtomicLong();
     private static final Cleaner CLASS_UNLOAD_CLEANER = Cleaner.create();
 
     /// See [LuaCode#compileHotFunctionsWhile].
@@ -85,12 +85,12 @@ final class HotFunctions {
 
     /// Whether another function may be compiled.
     private static boolean hasMemoryToCompile() {
-        return CLASSES_BYTES.get() < CLASSES_BYTES_MAX && processHasRoom.getAsBoolean();
+        return COMPILED_CLASS_BYTES.get() < COMPILED_CLASS_BYTES_MAX && processHasRoom.getAsBoolean();
     }
 
     /// Counts the memory of a class until the JVM unloads it, or until the result is cleaned.
     static Cleaner.Cleanable chargeClassMemory(Class<?> compiled, long bytes) {
-        CLASSES_BYTES.addAndGet(bytes);
-        return CLASS_UNLOAD_CLEANER.register(compiled, () -> CLASSES_BYTES.addAndGet(-bytes));
+        COMPILED_CLASS_BYTES.addAndGet(bytes);
+        return CLASS_UNLOAD_CLEANER.register(compiled, () -> COMPILED_CLASS_BYTES.addAndGet(-bytes));
     }
 }

@@ -64,7 +64,7 @@ final class InstructionCompiler {
         flow.emitEntry();
         for (int pc = firstPc; pc <= lastPc; pc = types.nextPc(pc)) {
             if (types.isReachable(pc)) {
-                flow.begin(pc);
+                flow.bindInstructionLabel(pc);
                 if (emitInstruction(pc, code[pc])) {
                     flow.boxNumbersForNext(pc, types.nextPc(pc));
                     if (types.nextPc(pc) > lastPc) {
@@ -80,11 +80,11 @@ final class InstructionCompiler {
         int a = Op.a(instruction);
         int b = Op.b(instruction);
         int c = Op.c(instruction);
-        switch (Op.of(instruction)) {
-            case Op.MOVE -> registers.move(pc, a, b);
+        switch (Op.opcodeOf(instruction)) {
+            case Op.MOVE -> registers.emitMove(pc, a, b);
             case Op.LOADK -> {
                 if (prototype.constants[Op.bx(instruction)] instanceof Double) {
-                    registers.loadNumber(Op.bx(instruction) + Op.FIRST_CONSTANT);
+                    registers.loadNumber(Op.bx(instruction) + Op.FIRST_CONSTANT_OPERAND);
                     registers.storeNumber(a);
                 } else {
                     registers.loadConstant(Op.bx(instruction));
@@ -116,7 +116,7 @@ final class InstructionCompiler {
                 bytecode.invokevirtual(CD_UPVALUE, "set", MethodTypeDesc.of(CD_void, CD_Object));
             }
             case Op.GETGLOBAL -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(RUN_LOCAL);
                 registers.loadString(Op.bx(instruction));
                 registers.invokeStatic(CD_RUNTIME, "global", CD_Object, CD_RUN, CD_STRING);
@@ -124,7 +124,7 @@ final class InstructionCompiler {
                 registers.storeSlot(a);
             }
             case Op.SETGLOBAL -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(RUN_LOCAL)
                         .aload(RUN_LOCAL)
                         .invokevirtual(CD_RUN, "globals", MethodTypeDesc.of(CD_TABLE));
@@ -136,24 +136,24 @@ final class InstructionCompiler {
                 registers.reloadStack();
             }
             case Op.GETTABLE -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 emitGetTable(pc, b, c);
                 registers.reloadStack();
                 registers.storeSlot(a);
             }
             case Op.SETTABLE -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 emitSetTable(pc, a, b, c);
                 registers.reloadStack();
             }
             case Op.NEWTABLE -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(RUN_LOCAL).loadConstant(b).loadConstant(c);
                 registers.invokeStatic(CD_RUNTIME, "table", CD_TABLE, CD_RUN, CD_int, CD_int);
                 registers.storeSlot(a);
             }
             case Op.SELF -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 registers.loadOperand(pc, b);
                 registers.storeSlot(a + 1);
                 bytecode.aload(RUN_LOCAL);
@@ -164,13 +164,14 @@ final class InstructionCompiler {
                 registers.reloadStack();
                 registers.storeSlot(a);
             }
-            case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW -> emitArithmetic(pc, Op.of(instruction), a, b, c);
+            case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW ->
+                emitArithmetic(pc, Op.opcodeOf(instruction), a, b, c);
             case Op.UNM -> {
                 if (types.isNumber(pc, b)) {
                     bytecode.dload(numberLocal(b)).dneg();
                     registers.storeNumber(a);
                 } else {
-                    registers.setPc(pc);
+                    registers.emitSetPc(pc);
                     bytecode.aload(RUN_LOCAL);
                     registers.loadSlot(b);
                     bytecode.loadConstant(b);
@@ -181,7 +182,7 @@ final class InstructionCompiler {
             }
             case Op.NOT -> emitNot(pc, a, b);
             case Op.LEN -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(RUN_LOCAL);
                 registers.loadOperand(pc, b);
                 bytecode.loadConstant(b);
@@ -191,7 +192,7 @@ final class InstructionCompiler {
             }
             case Op.CONCAT -> {
                 registers.spillNumbers(pc, b, c + 1);
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).iload(BASE_LOCAL);
                 registers.index(b);
                 registers.index(c);
@@ -205,7 +206,7 @@ final class InstructionCompiler {
                 return false;
             }
             case Op.EQ, Op.LT, Op.LE -> {
-                emitComparison(pc, Op.of(instruction), b, c);
+                emitComparison(pc, Op.opcodeOf(instruction), b, c);
                 flow.emitBranch(pc, a != 0);
                 return false;
             }
@@ -218,7 +219,7 @@ final class InstructionCompiler {
                 loadIsTrue(pc, b);
                 var other = bytecode.newLabel();
                 flow.emitJumpUnless(c != 0, other);
-                registers.move(pc, a, b);
+                registers.emitMove(pc, a, b);
                 flow.emitJump(pc, pc + 1);
                 bytecode.labelBinding(other);
                 flow.emitJump(pc, pc + 2);
@@ -227,19 +228,19 @@ final class InstructionCompiler {
             case Op.CALL -> emitCall(pc, a, b, c);
             case Op.TAILCALL -> {
                 registers.spillLiveNumbers(pc);
-                registers.setPc(pc - 1);
-                bytecode.loadConstant(Interpreter.ENTERED).ireturn();
+                registers.emitSetPc(pc - 1);
+                bytecode.loadConstant(Interpreter.CALL_ENTERED).ireturn();
                 return false;
             }
             case Op.RETURN -> {
                 registers.spillNumbers(pc, a, b == 0 ? prototype.stackSize : a + b - 1);
                 if (b != 0) {
-                    registers.setTop(a + b - 1);
+                    registers.emitSetTop(a + b - 1);
                 }
                 bytecode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
                 registers.index(a);
                 registers.invokeStatic(CD_INTERPRETER, "returnFromCompiled", CD_void, CD_COROUTINE, CD_FRAME, CD_int);
-                bytecode.loadConstant(Interpreter.RETURNED).ireturn();
+                bytecode.loadConstant(Interpreter.CALL_RETURNED).ireturn();
                 return false;
             }
             case Op.FORLOOP -> {
@@ -257,7 +258,7 @@ final class InstructionCompiler {
             }
             case Op.SETLIST -> {
                 registers.spillNumbers(pc, a + 1, b == 0 ? prototype.stackSize : a + b + 1);
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
                 registers.index(a);
                 bytecode.loadConstant(b).loadConstant(c == 0 ? code[pc + 1] : c);
@@ -270,7 +271,7 @@ final class InstructionCompiler {
                 bytecode.invokevirtual(CD_COROUTINE, "closeUpvalues", MethodTypeDesc.of(CD_void, CD_int));
             }
             case Op.CLOSURE -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(RUN_LOCAL)
                         .aload(COROUTINE_LOCAL)
                         .aload(CLOSURE_LOCAL)
@@ -281,7 +282,7 @@ final class InstructionCompiler {
                 registers.storeSlot(a);
             }
             default -> {
-                registers.setPc(pc);
+                registers.emitSetPc(pc);
                 bytecode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
                 registers.index(a);
                 bytecode.loadConstant(b - 1);
@@ -296,7 +297,7 @@ final class InstructionCompiler {
         bytecode.aload(RUN_LOCAL);
         registers.loadOperand(pc, table);
         if (registers.isStringConstant(key)) {
-            registers.loadString(key - Op.FIRST_CONSTANT);
+            registers.loadString(key - Op.FIRST_CONSTANT_OPERAND);
             bytecode.loadConstant(table);
             registers.invokeStatic(CD_RUNTIME, "field", CD_Object, CD_RUN, CD_Object, CD_STRING, CD_int);
         } else if (types.isNumberOperand(pc, key)) {
@@ -341,7 +342,7 @@ final class InstructionCompiler {
             registers.storeNumber(a);
             return;
         }
-        registers.setPc(pc);
+        registers.emitSetPc(pc);
         bytecode.aload(RUN_LOCAL);
         registers.loadOperand(pc, left);
         registers.loadOperand(pc, right);
@@ -360,7 +361,7 @@ final class InstructionCompiler {
     }
 
     private static int registerOf(int operand) {
-        return operand >= Op.FIRST_CONSTANT ? -1 : operand;
+        return operand >= Op.FIRST_CONSTANT_OPERAND ? -1 : operand;
     }
 
     /// Pushes a boolean on Java's stack: whether a register is true in Lua.
@@ -400,7 +401,7 @@ final class InstructionCompiler {
             bytecode.iconst_1().goto_(end).labelBinding(isFalse).iconst_0().labelBinding(end);
             return;
         }
-        registers.setPc(pc);
+        registers.emitSetPc(pc);
         bytecode.aload(RUN_LOCAL);
         registers.loadOperand(pc, left);
         registers.loadOperand(pc, right);
@@ -416,24 +417,24 @@ final class InstructionCompiler {
     private void emitCall(int pc, int a, int argumentCount, int resultCount) {
         registers.spillNumbers(pc, a, argumentCount == 0 ? prototype.stackSize : a + argumentCount);
         if (argumentCount != 0) {
-            registers.setTop(a + argumentCount);
+            registers.emitSetTop(a + argumentCount);
         }
-        registers.setPc(pc);
+        registers.emitSetPc(pc);
         bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
         registers.index(a);
         bytecode.loadConstant(resultCount - 1);
         registers.invokeStatic(CD_INTERPRETER, "callFromCompiled", CD_int, CD_RUN, CD_COROUTINE, CD_int, CD_int);
         var notYielded = bytecode.newLabel();
-        bytecode.loadConstant(Interpreter.YIELDED).if_icmpne(notYielded);
+        bytecode.loadConstant(Interpreter.CALL_YIELDED).if_icmpne(notYielded);
         for (int register = 0; register < a; register++) {
             if (types.isNumber(pc, register) && types.isLive(pc + 1, register)) {
                 registers.storeBoxedAfterCall(register);
             }
         }
-        bytecode.loadConstant(Interpreter.YIELDED).ireturn();
+        bytecode.loadConstant(Interpreter.CALL_YIELDED).ireturn();
         bytecode.labelBinding(notYielded);
         if (resultCount != 0) {
-            registers.restoreTop();
+            registers.emitRestoreTop();
         }
         registers.reloadStack();
     }
@@ -444,13 +445,13 @@ final class InstructionCompiler {
             return;
         }
         registers.spillNumbers(pc, a, a + 3);
-        registers.setPc(pc);
+        registers.emitSetPc(pc);
         bytecode.aload(RUN_LOCAL).aload(STACK_LOCAL);
         registers.index(a);
         registers.invokeStatic(CD_OPERATIONS, "prepareLoop", CD_void, CD_RUN, CD_OBJECTS, CD_int);
         for (int register = a; register < a + 3; register++) {
             registers.loadSlot(register);
-            registers.unbox();
+            registers.emitUnbox();
             bytecode.dstore(numberLocal(register));
         }
     }
@@ -478,12 +479,12 @@ final class InstructionCompiler {
 
     private void iterate(int pc, int a, int resultCount) {
         registers.spillNumbers(pc, a, a + 3);
-        registers.setPc(pc);
+        registers.emitSetPc(pc);
         bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
         registers.index(a);
         bytecode.loadConstant(resultCount);
         registers.invokeStatic(CD_INTERPRETER, "iterate", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int);
-        registers.restoreTop();
+        registers.emitRestoreTop();
         registers.reloadStack();
         var end = bytecode.newLabel();
         registers.loadSlot(a + 3);

@@ -9,10 +9,10 @@ final class Interpreter {
     static final int ALL_RESULTS = -1;
 
     /// The possible outcomes of starting a call.
-    static final int ENTERED = 0;
+    static final int CALL_ENTERED = 0;
 
-    static final int RETURNED = 1;
-    static final int YIELDED = 2;
+    static final int CALL_RETURNED = 1;
+    static final int CALL_YIELDED = 2;
 
     /// How many compiled functions may call one another on Java's stack; further ones are interpreted.
     private static final int COMPILED_DEPTH_MAX = 150;
@@ -25,7 +25,7 @@ final class Interpreter {
         run.checkpoint();
         run.enterJavaCall();
         int entryDepth = coroutine.callDepth + 1;
-        if (enterCall(run, coroutine, function, wantedResults) == ENTERED) {
+        if (enterCall(run, coroutine, function, wantedResults) == CALL_ENTERED) {
             execute(run, coroutine, entryDepth);
         }
         run.javaCallDepth--;
@@ -36,9 +36,9 @@ final class Interpreter {
         run.checkpoint();
         int entryDepth = coroutine.callDepth + 1;
         int outcome = enterCall(run, coroutine, function, wantedResults);
-        if (outcome == ENTERED) {
+        if (outcome == CALL_ENTERED) {
             execute(run, coroutine, entryDepth);
-            return coroutine.isYielding ? YIELDED : RETURNED;
+            return coroutine.isYielding ? CALL_YIELDED : CALL_RETURNED;
         }
         return outcome;
     }
@@ -50,7 +50,7 @@ final class Interpreter {
         int first = coroutine.top - argumentCount;
         if (coroutine.callDepth == 0) {
             coroutine.firstResultIndex = first - 1;
-            if (enterCall(run, coroutine, first - 1, ALL_RESULTS) != ENTERED) {
+            if (enterCall(run, coroutine, first - 1, ALL_RESULTS) != CALL_ENTERED) {
                 return;
             }
         } else if (!leaveCall(coroutine, first)) {
@@ -66,7 +66,7 @@ final class Interpreter {
     /// function is complete when this method returns, and so is usually a call of a compiled function.
     static int enterCall(LuaRun run, Coroutine coroutine, int function, int wantedResults) {
         int outcome = prepareCall(run, coroutine, function, wantedResults);
-        return outcome == ENTERED ? runIfCompiled(run, coroutine) : outcome;
+        return outcome == CALL_ENTERED ? runIfCompiled(run, coroutine) : outcome;
     }
 
     /// Runs the innermost call if its function is compiled.
@@ -76,9 +76,9 @@ final class Interpreter {
         var compiled = closure.profile.compiledFunction;
         if (compiled == null) {
             closure.profile.countCall(run);
-            return ENTERED;
+            return CALL_ENTERED;
         }
-        return mayEnterCompiled(run) ? runCompiled(run, coroutine, frame, closure, compiled) : ENTERED;
+        return mayEnterCompiled(run) ? runCompiled(run, coroutine, frame, closure, compiled) : CALL_ENTERED;
     }
 
     /// The Lua function that a frame runs.
@@ -89,14 +89,14 @@ final class Interpreter {
     }
 
     private static boolean mayEnterCompiled(LuaRun run) {
-        return run.compiledDepth < COMPILED_DEPTH_MAX && !CompiledFunction.isPaused;
+        return run.compiledCallDepth < COMPILED_DEPTH_MAX && !CompiledFunction.isPaused;
     }
 
     private static int runCompiled(
             LuaRun run, Coroutine coroutine, CallFrame frame, LuaClosure closure, CompiledFunction compiled) {
-        run.compiledDepth++;
+        run.compiledCallDepth++;
         int outcome = compiled.run(run, coroutine, frame, closure);
-        run.compiledDepth--;
+        run.compiledCallDepth--;
         return outcome;
     }
 
@@ -105,12 +105,12 @@ final class Interpreter {
         Object callee = coroutine.stack[function];
         if (callee instanceof LuaClosure closure) {
             pushLuaFrame(coroutine, closure, function, wantedResults);
-            return ENTERED;
+            return CALL_ENTERED;
         }
         if (callee instanceof HostFunction host) {
             return runHostFunction(run, coroutine, host, function, wantedResults);
         }
-        var handler = Metamethod.CALL.of(run, callee);
+        var handler = Metamethod.CALL.handlerFor(run, callee);
         if (!(handler instanceof LuaFunction)) {
             int base = coroutine.currentFrame().base;
             int register = function - base;
@@ -137,15 +137,15 @@ final class Interpreter {
         frame.tailCallCount = 0;
         var call = run.acquireHostCall();
         call.begin(coroutine, function + 1, coroutine.top - function - 1);
-        long heldBytes = run.heldBytes;
+        long heldBytes = run.hostHeldBytes;
         host.body.run(call);
-        run.heldBytes = heldBytes;
+        run.hostHeldBytes = heldBytes;
         run.activeHostCalls--;
         if (coroutine.isYielding) {
-            return YIELDED;
+            return CALL_YIELDED;
         }
         leaveCall(coroutine, call.firstResultIndex());
-        return RETURNED;
+        return CALL_RETURNED;
     }
 
     private static void pushLuaFrame(Coroutine coroutine, LuaClosure closure, int function, int wantedResults) {
@@ -387,7 +387,7 @@ final class Interpreter {
                         int at = pc - 1;
                         pc += offset;
                         if (offset < 0) {
-                            var compiled = closure.profile.compiledAt(pc);
+                            var compiled = closure.profile.compiledCodeAt(pc);
                             if (compiled == null) {
                                 closure.profile.countIteration(run, pc, at);
                             } else if (mayEnterCompiled(run)) {
@@ -448,10 +448,10 @@ final class Interpreter {
                         frame.pc = pc;
                         int wantedResults = (i >>> 14 & 0x1ff) - 1;
                         int outcome = enterCall(run, coroutine, a, wantedResults);
-                        if (outcome == ENTERED) {
+                        if (outcome == CALL_ENTERED) {
                             break inFunction;
                         }
-                        if (outcome == YIELDED) {
+                        if (outcome == CALL_YIELDED) {
                             return;
                         }
                         if (wantedResults >= 0) {
@@ -466,14 +466,14 @@ final class Interpreter {
                         }
                         frame.pc = pc;
                         int outcome = prepareCall(run, coroutine, a, ALL_RESULTS);
-                        if (outcome == ENTERED) {
-                            replaceCaller(coroutine, frame);
+                        if (outcome == CALL_ENTERED) {
+                            replaceCallerForTailCall(coroutine, frame);
                             if (!continueCompiled(run, coroutine, frame, entryDepth, null)) {
                                 return;
                             }
                             break inFunction;
                         }
-                        if (outcome == YIELDED) {
+                        if (outcome == CALL_YIELDED) {
                             return;
                         }
                         stack = coroutine.stack;
@@ -505,7 +505,7 @@ final class Interpreter {
                             Double boxed = index;
                             stack[a] = boxed;
                             stack[a + 3] = boxed;
-                            var compiled = closure.profile.compiledAt(pc);
+                            var compiled = closure.profile.compiledCodeAt(pc);
                             if (compiled == null) {
                                 closure.profile.countIteration(run, pc, at);
                             } else if (mayEnterCompiled(run)) {
@@ -562,7 +562,7 @@ final class Interpreter {
         int outcome = loop == null
                 ? runIfCompiled(run, coroutine)
                 : runCompiled(run, coroutine, frame, closureOf(coroutine, frame), loop);
-        if (outcome == RETURNED) {
+        if (outcome == CALL_RETURNED) {
             if (coroutine.callDepth < entryDepth) {
                 return false;
             }
@@ -570,12 +570,14 @@ final class Interpreter {
                 coroutine.top = coroutine.frames[coroutine.callDepth].top;
             }
         }
-        return outcome != YIELDED;
+        return outcome != CALL_YIELDED;
     }
 
     private static @Nullable Object operandValue(
             @Nullable Object[] stack, @Nullable Object[] constants, int base, int operand) {
-        return operand >= Op.FIRST_CONSTANT ? constants[operand - Op.FIRST_CONSTANT] : stack[base + operand];
+        return operand >= Op.FIRST_CONSTANT_OPERAND
+                ? constants[operand - Op.FIRST_CONSTANT_OPERAND]
+                : stack[base + operand];
     }
 
     private static void executeArithmetic(
@@ -585,14 +587,19 @@ final class Interpreter {
         var x = operandValue(coroutine.stack, constants, base, b);
         var y = operandValue(coroutine.stack, constants, base, c);
         Object result = x instanceof Double left && y instanceof Double right
-                ? (Object) Arithmetic.of(Op.of(instruction), left, right, run.isRepeatable())
+                ? (Object) Arithmetic.compute(Op.opcodeOf(instruction), left, right, run.isRepeatable())
                 : Operations.arithmetic(
-                        run, Op.of(instruction), x, y, b < Op.FIRST_CONSTANT ? b : -1, c < Op.FIRST_CONSTANT ? c : -1);
+                        run,
+                        Op.opcodeOf(instruction),
+                        x,
+                        y,
+                        b < Op.FIRST_CONSTANT_OPERAND ? b : -1,
+                        c < Op.FIRST_CONSTANT_OPERAND ? c : -1);
         coroutine.stack[base + Op.a(instruction)] = result;
     }
 
     /// Makes the new function replace its caller, for a tail call.
-    private static void replaceCaller(Coroutine coroutine, CallFrame caller) {
+    private static void replaceCallerForTailCall(Coroutine coroutine, CallFrame caller) {
         var callee = coroutine.frames[coroutine.callDepth];
         coroutine.closeUpvalues(caller.base);
         int shift = callee.functionIndex - caller.functionIndex;
@@ -648,7 +655,7 @@ final class Interpreter {
         var closure = new LuaClosure(inner);
         for (int i = 0; i < closure.upvalues.length; i++) {
             int capture = code[pc + 1 + i];
-            closure.upvalues[i] = Op.of(capture) == Op.GETUPVAL
+            closure.upvalues[i] = Op.opcodeOf(capture) == Op.GETUPVAL
                     ? outer.upvalues[Op.b(capture)]
                     : coroutine.findOrCreateUpvalue(base + Op.b(capture));
         }

@@ -8,10 +8,10 @@ import java.util.HashMap;
 final class Lexer {
     private static final int END_OF_INPUT = -1;
     private static final int NO_TOKEN = 0;
-    private static final int BYTES_BETWEEN_CHECKS = 64 << 10;
+    private static final int BYTES_BETWEEN_MEMORY_CHECKS = 64 << 10;
 
     /// The heap memory of a string, constant or variable, with its entries in the compiler's lists and maps.
-    static final int ENTRY_BYTES = 80;
+    static final int SYMBOL_ENTRY_BYTES = 80;
 
     private final byte[] source;
     private final String chunkName;
@@ -38,9 +38,9 @@ final class Lexer {
 
     private long allowedBytes;
 
-    private int aheadToken = NO_TOKEN;
-    private LuaString aheadString = LuaString.EMPTY;
-    private double aheadNumber;
+    private int lookaheadToken = NO_TOKEN;
+    private LuaString lookaheadString = LuaString.EMPTY;
+    private double lookaheadNumber;
 
     Lexer(LuaString source, LuaString name, CompilerMemoryCheck memoryCheck) {
         this.memoryCheck = memoryCheck;
@@ -52,11 +52,11 @@ final class Lexer {
     /// Takes the next token as the current one.
     void nextToken() throws LuaSyntaxError {
         previousTokenLine = line;
-        if (aheadToken != NO_TOKEN) {
-            token = aheadToken;
-            tokenString = aheadString;
-            tokenNumber = aheadNumber;
-            aheadToken = NO_TOKEN;
+        if (lookaheadToken != NO_TOKEN) {
+            token = lookaheadToken;
+            tokenString = lookaheadString;
+            tokenNumber = lookaheadNumber;
+            lookaheadToken = NO_TOKEN;
         } else {
             token = readToken();
         }
@@ -66,19 +66,19 @@ final class Lexer {
     int lookahead() throws LuaSyntaxError {
         var currentString = tokenString;
         double currentNumber = tokenNumber;
-        aheadToken = readToken();
-        aheadString = tokenString;
-        aheadNumber = tokenNumber;
+        lookaheadToken = readToken();
+        lookaheadString = tokenString;
+        lookaheadNumber = tokenNumber;
         tokenString = currentString;
         tokenNumber = currentNumber;
-        return aheadToken;
+        return lookaheadToken;
     }
 
     /// Counts memory that any part of the compiler is about to allocate.
     void chargeMemory(long bytes) {
         usedBytes += bytes;
         if (usedBytes > allowedBytes) {
-            long nextCheckBytes = usedBytes + Math.min(usedBytes, BYTES_BETWEEN_CHECKS);
+            long nextCheckBytes = usedBytes + Math.min(usedBytes, BYTES_BETWEEN_MEMORY_CHECKS);
             memoryCheck.beforeGrowth(nextCheckBytes, nextCheckBytes - allowedBytes);
             allowedBytes = nextCheckBytes;
         }
@@ -384,7 +384,7 @@ final class Lexer {
         if (existing != null) {
             return existing;
         }
-        chargeMemory((long) ENTRY_BYTES + value.length());
+        chargeMemory((long) SYMBOL_ENTRY_BYTES + value.length());
         return value;
     }
 }

@@ -52,13 +52,13 @@ public final class LuaCalls {
     /// coroutine cannot yield during this call.
     public static @Nullable Object callBack(HostCall caller, @Nullable Object function) {
         caller.push(function);
-        return callPushed(caller, 0);
+        return callFunctionOnStack(caller, 0);
     }
 
     public static @Nullable Object callBack(HostCall caller, @Nullable Object function, @Nullable Object a) {
         caller.push(function);
         caller.push(a);
-        return callPushed(caller, 1);
+        return callFunctionOnStack(caller, 1);
     }
 
     public static @Nullable Object callBack(
@@ -66,7 +66,7 @@ public final class LuaCalls {
         caller.push(function);
         caller.push(a);
         caller.push(b);
-        return callPushed(caller, 2);
+        return callFunctionOnStack(caller, 2);
     }
 
     public static @Nullable Object callBack(HostCall caller, @Nullable Object function, @Nullable Object[] arguments) {
@@ -75,11 +75,11 @@ public final class LuaCalls {
         for (var argument : arguments) {
             caller.push(argument);
         }
-        return callPushed(caller, arguments.length);
+        return callFunctionOnStack(caller, arguments.length);
     }
 
     /// Calls the function that is on top of the stack with its arguments, and removes them.
-    private static @Nullable Object callPushed(HostCall caller, int argumentCount) {
+    private static @Nullable Object callFunctionOnStack(HostCall caller, int argumentCount) {
         var coroutine = caller.coroutine();
         int at = coroutine.top - argumentCount - 1;
         Interpreter.call(caller.run(), coroutine, at, 1);

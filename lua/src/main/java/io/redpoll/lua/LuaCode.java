@@ -41,7 +41,7 @@ public final class LuaCode {
     }
 
     /// The heap to set aside for compiling a text. Unusual code needs more, and asks its [CompilerMemoryCheck].
-    public static long bytesToCompile(LuaString source) {
+    public static long heapBytesForCompiling(LuaString source) {
         return 512 + 32L * source.length();
     }
 

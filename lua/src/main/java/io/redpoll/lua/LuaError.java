@@ -11,7 +11,7 @@ public final class LuaError extends RuntimeException {
     private final transient @Nullable Object value;
     private transient @Nullable LuaString chunkName;
     private int line = -1;
-    private boolean callsHandler = true;
+    private boolean invokesErrorHandler = true;
 
     public LuaError(@Nullable Object value) {
         super(null, null, false, false);
@@ -24,7 +24,7 @@ public final class LuaError extends RuntimeException {
     }
 
     /// The error for the memory limit. No handler of `xpcall` is called for it.
-    static LuaError ofMemory() {
+    static LuaError outOfMemory() {
         return withoutHandler(NO_MEMORY);
     }
 
@@ -35,12 +35,12 @@ public final class LuaError extends RuntimeException {
 
     private static LuaError withoutHandler(LuaString message) {
         var error = new LuaError(message);
-        error.callsHandler = false;
+        error.invokesErrorHandler = false;
         return error;
     }
 
-    boolean callsHandler() {
-        return callsHandler;
+    boolean invokesErrorHandler() {
+        return invokesErrorHandler;
     }
 
     public @Nullable Object value() {

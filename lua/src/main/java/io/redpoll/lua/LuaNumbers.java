@@ -11,8 +11,8 @@ public final class LuaNumbers {
     private static final long WHOLE_NUMBER_MAX = 100_000_000_000_000L;
 
     /// NaN with its sign bit, which is the processor's result of an undefined operation.
-    public static final double MINUS_NOT_A_NUMBER = Double.longBitsToDouble(0xfff8_0000_0000_0000L);
-    public static final double NOT_A_NUMBER = Double.longBitsToDouble(0x7ff8_0000_0000_0000L);
+    public static final double NEGATIVE_NAN = Double.longBitsToDouble(0xfff8_0000_0000_0000L);
+    public static final double POSITIVE_NAN = Double.longBitsToDouble(0x7ff8_0000_0000_0000L);
 
     private LuaNumbers() {}
 
@@ -40,14 +40,14 @@ public final class LuaNumbers {
             return Long.toString(whole);
         }
         if (Double.isNaN(number)) {
-            return isNegative(number) ? "-nan" : "nan";
+            return hasSignBit(number) ? "-nan" : "nan";
         }
         if (Double.isInfinite(number)) {
             return number > 0 ? "inf" : "-inf";
         }
         var digits = DecimalDigits.roundToSignificant(Math.abs(number), precision);
         var text = new StringBuilder(24);
-        if (isNegative(number)) {
+        if (hasSignBit(number)) {
             text.append('-');
         }
         int exponent = digits.pointPosition() - 1;
@@ -60,11 +60,11 @@ public final class LuaNumbers {
     }
 
     private static boolean isMinusZero(double number) {
-        return number == 0 && isNegative(number);
+        return number == 0 && hasSignBit(number);
     }
 
     /// Whether the sign bit is set, also for zero and NaN.
-    public static boolean isNegative(double number) {
+    public static boolean hasSignBit(double number) {
         return Double.doubleToRawLongBits(number) < 0;
     }
 
@@ -111,7 +111,7 @@ public final class LuaNumbers {
     public static @Nullable Double parse(LuaString string) {
         byte[] bytes = string.bytes();
         var number = new NumberScan(bytes, 0, bytes.length);
-        if (!number.isFound()) {
+        if (!number.hasNumber()) {
             return null;
         }
         int at = skipSpaces(bytes, number.end());

@@ -17,11 +17,11 @@ public final class LuaRun {
     /// functions.
     static final int JAVA_CALL_DEPTH_MAX = 200;
     /// The most values that a host function may have on the stack.
-    static final int HOST_STACK_MAX = 8000;
+    static final int HOST_STACK_SLOTS_MAX = 8000;
 
     /// How much a run may allocate to handle "not enough memory", before its quota must agree again. Further refusals
     /// do not renew it, because the run may keep what it allocates where [LiveMemory] does not find it.
-    private static final int AFTER_REFUSAL_BYTES = 16 << 10;
+    private static final int OUT_OF_MEMORY_GRACE_BYTES = 16 << 10;
 
     private final LuaTable globals;
     private final long memoryBytesMax;
@@ -29,7 +29,7 @@ public final class LuaRun {
     int activeHostCalls;
     int javaCallDepth;
     /// Number of nested compiled functions on Java's stack.
-    int compiledDepth;
+    int compiledCallDepth;
     /// See [#makeRepeatable()].
     boolean isRepeatable;
 
@@ -48,12 +48,12 @@ public final class LuaRun {
     /// The bytes that counts of the live memory have removed from `usedBytes`.
     private long unreachableBytes;
     /// Bytes that only the Java variables of host functions refer to.
-    long heldBytes;
+    long hostHeldBytes;
 
     /// See [#keepFunction].
     private List<LuaFunction> keptFunctions = List.of();
 
-    private long keptBytes;
+    private long keptFunctionBytes;
     /// When `usedBytes` exceeds this threshold, the live memory is counted again.
     private long recountThresholdBytes;
 
@@ -178,11 +178,11 @@ public final class LuaRun {
     /// @throws LuaStopped if the run was stopped
     public void checkpoint() {
         if (hasCheckpointRequests) {
-            handleRequests();
+            handleCheckpointRequests();
         }
     }
 
-    private void handleRequests() {
+    private void handleCheckpointRequests() {
         hasCheckpointRequests = false;
         if (isStopped) {
             hasCheckpointRequests = true;
@@ -210,7 +210,7 @@ public final class LuaRun {
     private void enforceMemoryLimit(long newBytes) {
         if (newBytes > memoryBytesMax) {
             usedBytes -= newBytes;
-            throw LuaError.ofMemory();
+            throw LuaError.outOfMemory();
         }
         long doubled = Math.min(memoryBytesMax, 2 * usedBytes);
         if (quota != null
@@ -221,13 +221,13 @@ public final class LuaRun {
             return;
         }
         long allowedBytes = wasMemoryRefused
-                ? Math.clamp(recountThresholdBytes - usedBytes + newBytes, 0, AFTER_REFUSAL_BYTES)
-                : AFTER_REFUSAL_BYTES;
+                ? Math.clamp(recountThresholdBytes - usedBytes + newBytes, 0, OUT_OF_MEMORY_GRACE_BYTES)
+                : OUT_OF_MEMORY_GRACE_BYTES;
         hostCallPool
                 .subList(activeHostCalls, hostCallPool.size())
                 .clear(); // an ended call still refers to its coroutine
         var count = countLiveMemory();
-        long live = count.bytes() + heldBytes + keptBytes + newBytes;
+        long live = count.bytes() + hostHeldBytes + keptFunctionBytes + newBytes;
         unreachableBytes += Math.max(0, usedBytes - live);
         usedBytes = live;
         long nextThresholdBytes = quota == null
@@ -238,7 +238,7 @@ public final class LuaRun {
             recountThresholdBytes =
                     Math.min(recountThresholdBytes, quota == null ? memoryBytesMax : usedBytes + allowedBytes);
             wasMemoryRefused = true;
-            throw LuaError.ofMemory();
+            throw LuaError.outOfMemory();
         }
         recountThresholdBytes = nextThresholdBytes;
     }
@@ -274,7 +274,7 @@ public final class LuaRun {
     ///
     /// @param bytes negative to release them earlier
     public void holdBytes(long bytes) {
-        heldBytes += bytes;
+        hostHeldBytes += bytes;
     }
 
     /// Counts a function that the embedding program keeps as live memory, for the rest of the run.
@@ -282,7 +282,7 @@ public final class LuaRun {
     /// @param moreBytes what the program keeps with it, which is charged here
     public void keepFunction(LuaFunction function, long moreBytes) {
         charge(moreBytes);
-        keptBytes += moreBytes;
+        keptFunctionBytes += moreBytes;
         if (keptFunctions.isEmpty()) {
             keptFunctions = new ArrayList<>();
         }
@@ -295,12 +295,13 @@ public final class LuaRun {
     }
 
     /// Bytes in use, including garbage.
-    public long memory() {
+    public long usedBytes() {
         return usedBytes;
     }
 
-    /// Like [#memory()], including what the run cannot reach any more. A library of functions may still keep that.
-    public long allocatedBytes() {
+    /// Like [#usedBytes()], including what the run cannot reach any more. A library of functions may still keep
+    /// that.
+    public long totalAllocatedBytes() {
         return usedBytes + unreachableBytes;
     }
 

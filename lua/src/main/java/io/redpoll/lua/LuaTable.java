@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class LuaTable extends LuaObject {
     private static final int ARRAY_BITS_MAX = 26;
     private static final @Nullable Object[] NO_VALUES = new Object[0];
-    private static final @Nullable Object[] NO_NODE = new Object[2];
-    private static final int[] NO_NEXT = {-1};
+    private static final @Nullable Object[] EMPTY_NODES = new Object[2];
+    private static final int[] EMPTY_NEXT_NODES = {-1};
     private static final int OBJECT_BYTES = 64;
     private static final int ARRAY_SLOT_BYTES = 20;
 
@@ -31,10 +31,10 @@ public final class LuaTable extends LuaObject {
     Object[] array = NO_VALUES;
 
     /// Key and value of node i at 2i and 2i + 1.
-    private @Nullable Object[] nodes = NO_NODE;
+    private @Nullable Object[] nodes = EMPTY_NODES;
     /// The index of the next node in the same collision chain, or -1. A chain begins at the main position
     /// (ltable.c) of its keys.
-    private int[] nextNodes = NO_NEXT;
+    private int[] nextNodeInChain = EMPTY_NEXT_NODES;
     /// Nodes at and above this index are in use.
     private int freeNodeSearchIndex;
 
@@ -97,7 +97,7 @@ public final class LuaTable extends LuaObject {
             if (found == key || (found instanceof LuaString string && string.equals(key))) {
                 return table[2 * node + 1];
             }
-            node = nextNodes[node];
+            node = nextNodeInChain[node];
         } while (node >= 0);
         return null;
     }
@@ -153,7 +153,7 @@ public final class LuaTable extends LuaObject {
             }
             return low;
         }
-        return nodes == NO_NODE ? high : findBorderInHashPart(high);
+        return nodes == EMPTY_NODES ? high : findBorderInHashPart(high);
     }
 
     private int findBorderInHashPart(int start) {
@@ -250,7 +250,7 @@ public final class LuaTable extends LuaObject {
 
     private int insertKey(LuaRun run, Object key) {
         int node = mainPosition(key);
-        if (nodes == NO_NODE || nodes[2 * node + 1] != null || (nodes[2 * node] != null && run.isRepeatable)) {
+        if (nodes == EMPTY_NODES || nodes[2 * node + 1] != null || (nodes[2 * node] != null && run.isRepeatable)) {
             int free = findFreeNode();
             if (free < 0) {
                 rehash(run, key);
@@ -258,18 +258,18 @@ public final class LuaTable extends LuaObject {
             }
             int other = mainPosition(Objects.requireNonNull(nodes[2 * node]));
             if (other == node) {
-                nextNodes[free] = nextNodes[node];
-                nextNodes[node] = free;
+                nextNodeInChain[free] = nextNodeInChain[node];
+                nextNodeInChain[node] = free;
                 node = free;
             } else {
-                while (nextNodes[other] != node) {
-                    other = nextNodes[other];
+                while (nextNodeInChain[other] != node) {
+                    other = nextNodeInChain[other];
                 }
-                nextNodes[other] = free;
+                nextNodeInChain[other] = free;
                 nodes[2 * free] = nodes[2 * node];
                 nodes[2 * free + 1] = nodes[2 * node + 1];
-                nextNodes[free] = nextNodes[node];
-                nextNodes[node] = -1;
+                nextNodeInChain[free] = nextNodeInChain[node];
+                nextNodeInChain[node] = -1;
                 nodes[2 * node + 1] = null;
             }
         }
@@ -316,7 +316,7 @@ public final class LuaTable extends LuaObject {
             if (nodes[2 * node] instanceof Double found && found == number) {
                 return node;
             }
-            node = nextNodes[node];
+            node = nextNodeInChain[node];
         } while (node >= 0);
         return -1;
     }
@@ -331,7 +331,7 @@ public final class LuaTable extends LuaObject {
             if (found == key || (found != null && found.equals(key))) {
                 return node;
             }
-            node = nextNodes[node];
+            node = nextNodeInChain[node];
         } while (node >= 0);
         return -1;
     }
@@ -408,27 +408,27 @@ public final class LuaTable extends LuaObject {
         }
         long bytes = slotBytes(arrayCount, hashCount == 0 ? 0 : 1 << bits);
         run.charge(Math.max(0, OBJECT_BYTES + bytes - heapBytes())); // only a count finds freed memory
-        if (nodes == NO_NODE && arrayCount >= array.length) {
-            allocateParts(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
+        if (nodes == EMPTY_NODES && arrayCount >= array.length) {
+            allocateArrayAndHash(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
             return;
         }
         // This table stays complete meanwhile, because a checkpoint may read it, or end the run.
         var next = new LuaTable();
-        next.allocateParts(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
+        next.allocateArrayAndHash(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
         next.reinsertEntries(run, array, nodes);
         array = next.array;
         nodes = next.nodes;
-        nextNodes = next.nextNodes;
+        nextNodeInChain = next.nextNodeInChain;
         freeNodeSearchIndex = next.freeNodeSearchIndex;
     }
 
     /// The hash table must be empty.
-    private void allocateParts(@Nullable Object[] values, int arrayCount, int nodeCount) {
+    private void allocateArrayAndHash(@Nullable Object[] values, int arrayCount, int nodeCount) {
         array = arrayCount == values.length ? values : Arrays.copyOf(values, arrayCount);
         if (nodeCount > 0) {
             nodes = new Object[2 * nodeCount];
-            nextNodes = new int[nodeCount];
-            Arrays.fill(nextNodes, -1);
+            nextNodeInChain = new int[nodeCount];
+            Arrays.fill(nextNodeInChain, -1);
             freeNodeSearchIndex = nodeCount;
         }
     }
@@ -449,7 +449,7 @@ public final class LuaTable extends LuaObject {
 
     /// Makes room for this many values in the array.
     void resizeArray(LuaRun run, int arrayCount) {
-        resize(run, arrayCount, nodes == NO_NODE ? 0 : nodes.length >> 1);
+        resize(run, arrayCount, nodes == EMPTY_NODES ? 0 : nodes.length >> 1);
     }
 
     private int slotForReinsertedKey(LuaRun run, Object key) {
@@ -491,16 +491,16 @@ public final class LuaTable extends LuaObject {
 
     /// The size of the table in bytes, without its keys and values.
     long heapBytes() {
-        return OBJECT_BYTES + slotBytes(array.length, nodes == NO_NODE ? 0 : nodes.length >> 1);
+        return OBJECT_BYTES + slotBytes(array.length, nodes == EMPTY_NODES ? 0 : nodes.length >> 1);
     }
 
     /// A copy with the same keys, values and metatable, which is not read-only.
     public LuaTable copy() {
         var copy = new LuaTable();
         copy.array = array.clone();
-        if (nodes != NO_NODE) {
+        if (nodes != EMPTY_NODES) {
             copy.nodes = nodes.clone();
-            copy.nextNodes = nextNodes.clone();
+            copy.nextNodeInChain = nextNodeInChain.clone();
             copy.freeNodeSearchIndex = freeNodeSearchIndex;
         }
         copy.metatable = metatable;

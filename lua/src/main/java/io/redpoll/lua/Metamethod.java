@@ -47,7 +47,7 @@ final class Metamethod {
 
     /// The handler for a value, null if there is none.
     @Nullable
-    Object of(LuaRun run, @Nullable Object value) {
+    Object handlerFor(LuaRun run, @Nullable Object value) {
         return handlerIn(run.metatableOf(value));
     }
 }

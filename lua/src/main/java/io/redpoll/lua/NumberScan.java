@@ -6,7 +6,7 @@ public final class NumberScan {
     private final byte[] bytes;
     private final int limit;
     private int position;
-    private boolean isFound;
+    private boolean hasNumber;
     private double value;
 
     public NumberScan(byte[] bytes, int from, int limit) {
@@ -17,8 +17,8 @@ public final class NumberScan {
     }
 
     /// Whether there is a number.
-    public boolean isFound() {
-        return isFound;
+    public boolean hasNumber() {
+        return hasNumber;
     }
 
     public double value() {
@@ -46,10 +46,10 @@ public final class NumberScan {
         } else {
             parseInfOrNan();
         }
-        if (!isFound) {
+        if (!hasNumber) {
             position = from;
         } else if (isNegative) {
-            value = Double.isNaN(value) ? LuaNumbers.MINUS_NOT_A_NUMBER : -value;
+            value = Double.isNaN(value) ? LuaNumbers.NEGATIVE_NAN : -value;
         }
     }
 
@@ -86,11 +86,11 @@ public final class NumberScan {
             isWhole = false;
         }
         value = isWhole ? whole : Double.parseDouble(decimalText(from));
-        isFound = true;
+        hasNumber = true;
     }
 
     private String decimalText(int from) {
-        return position - from > ShortenedNumber.LENGTH_MAX
+        return position - from > ShortenedNumber.UNSHORTENED_LENGTH_MAX
                 ? ShortenedNumber.shortenDecimal(bytes, from, position)
                 : LuaNumbers.latin1Text(bytes, from, position);
     }
@@ -120,11 +120,11 @@ public final class NumberScan {
         }
         boolean hasExponent = (peek(0) | 0x20) == 'p' && skipExponent();
         value = Double.parseDouble(hexadecimalText(from, hasExponent));
-        isFound = true;
+        hasNumber = true;
     }
 
     private String hexadecimalText(int from, boolean hasExponent) {
-        if (position - from > ShortenedNumber.LENGTH_MAX) {
+        if (position - from > ShortenedNumber.UNSHORTENED_LENGTH_MAX) {
             return ShortenedNumber.shortenHexadecimal(bytes, from, position);
         }
         return "0x" + LuaNumbers.latin1Text(bytes, from, position) + (hasExponent ? "" : "p0");
@@ -133,13 +133,13 @@ public final class NumberScan {
     private void parseInfOrNan() {
         if (nextBytesSpell("nan")) {
             position += 3;
-            value = LuaNumbers.NOT_A_NUMBER;
-            isFound = true;
+            value = LuaNumbers.POSITIVE_NAN;
+            hasNumber = true;
             skipNanPayload();
         } else if (nextBytesSpell("inf")) {
             position += nextBytesSpell("infinity") ? 8 : 3;
             value = Double.POSITIVE_INFINITY;
-            isFound = true;
+            hasNumber = true;
         }
     }
 

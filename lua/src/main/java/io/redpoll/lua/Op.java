@@ -51,7 +51,7 @@ final class Op {
     static final int BX_MAX = (1 << 18) - 1;
     static final int JUMP_MAX = BX_MAX >> 1;
     /// An RK operand of this value or higher refers to a constant, not to a register.
-    static final int FIRST_CONSTANT = 256;
+    static final int FIRST_CONSTANT_OPERAND = 256;
     /// Means no register.
     static final int NO_REGISTER = A_MAX;
 
@@ -80,7 +80,7 @@ final class Op {
         return operation | a << 6 | bx << 14;
     }
 
-    static int of(int instruction) {
+    static int opcodeOf(int instruction) {
         return instruction & 0x3f;
     }
 

@@ -27,7 +27,7 @@ final class Operations {
                     return null;
                 }
             } else {
-                handler = Metamethod.INDEX.of(run, at);
+                handler = Metamethod.INDEX.handlerFor(run, at);
                 if (handler == null) {
                     throw typeError(run, at, i == 0 ? register : NO_REGISTER, "index");
                 }
@@ -57,7 +57,7 @@ final class Operations {
                     return;
                 }
             } else {
-                handler = Metamethod.NEWINDEX.of(run, at);
+                handler = Metamethod.NEWINDEX.handlerFor(run, at);
                 if (handler == null) {
                     throw typeError(run, at, i == 0 ? register : NO_REGISTER, "index");
                 }
@@ -124,12 +124,12 @@ final class Operations {
         var x = LuaNumbers.asNumber(a);
         var y = x == null ? null : LuaNumbers.asNumber(b);
         if (x != null && y != null) {
-            return Arithmetic.of(operation, x, y, run.isRepeatable());
+            return Arithmetic.compute(operation, x, y, run.isRepeatable());
         }
         var event = metamethodOf(operation);
-        var handler = event.of(run, a);
+        var handler = event.handlerFor(run, a);
         if (handler == null) {
-            handler = event.of(run, b);
+            handler = event.handlerFor(run, b);
         }
         if (handler != null) {
             return callHandler(run, handler, a, b);
@@ -158,7 +158,7 @@ final class Operations {
         if (value instanceof LuaString string) {
             return (double) string.length();
         }
-        var handler = Metamethod.LEN.of(run, value);
+        var handler = Metamethod.LEN.handlerFor(run, value);
         if (handler == null) {
             throw typeError(run, value, register, "get length of");
         }
@@ -192,7 +192,7 @@ final class Operations {
         }
         var result = compareByHandler(run, Metamethod.LT, a, b);
         if (result == null) {
-            throw orderError(run, a, b);
+            throw comparisonError(run, a, b);
         }
         return result;
     }
@@ -210,7 +210,7 @@ final class Operations {
         }
         result = compareByHandler(run, Metamethod.LT, b, a);
         if (result == null) {
-            throw orderError(run, a, b);
+            throw comparisonError(run, a, b);
         }
         return !result;
     }
@@ -221,14 +221,14 @@ final class Operations {
         if (!LuaValues.typeName(a).equals(LuaValues.typeName(b))) {
             return null;
         }
-        var handler = event.of(run, a);
-        if (handler == null || !LuaValues.rawEquals(handler, event.of(run, b))) {
+        var handler = event.handlerFor(run, a);
+        if (handler == null || !LuaValues.rawEquals(handler, event.handlerFor(run, b))) {
             return null;
         }
         return LuaValues.isTrue(callHandler(run, handler, a, b));
     }
 
-    private static LuaError orderError(LuaRun run, @Nullable Object a, @Nullable Object b) {
+    private static LuaError comparisonError(LuaRun run, @Nullable Object a, @Nullable Object b) {
         String x = LuaValues.typeName(a);
         String y = LuaValues.typeName(b);
         return run.error(
@@ -250,9 +250,9 @@ final class Operations {
                 stack[first] = joinStrings(run, stack, first, last);
                 last = first;
             } else {
-                var handler = Metamethod.CONCAT.of(run, left);
+                var handler = Metamethod.CONCAT.handlerFor(run, left);
                 if (handler == null) {
-                    handler = Metamethod.CONCAT.of(run, right);
+                    handler = Metamethod.CONCAT.handlerFor(run, right);
                 }
                 if (handler == null) {
                     boolean isLeftText = isStringOrNumber(left);

@@ -8,8 +8,8 @@ final class ProtectedCallState {
     private final int top;
     private final int javaCallDepth;
     private final int activeHostCalls;
-    private final int compiledDepth;
-    private final long heldBytes;
+    private final int compiledCallDepth;
+    private final long hostHeldBytes;
 
     /// @param stackTop the top of the stack to restore if the call fails
     ProtectedCallState(LuaRun run, int stackTop) {
@@ -19,8 +19,8 @@ final class ProtectedCallState {
         this.top = stackTop;
         this.javaCallDepth = run.javaCallDepth;
         this.activeHostCalls = run.activeHostCalls;
-        this.compiledDepth = run.compiledDepth;
-        this.heldBytes = run.heldBytes;
+        this.compiledCallDepth = run.compiledCallDepth;
+        this.hostHeldBytes = run.hostHeldBytes;
     }
 
     /// Converts a Java exception to an error of the script, with its position. The frames must be the same as when it
@@ -30,7 +30,7 @@ final class ProtectedCallState {
     LuaError toLuaError(Throwable failure) {
         var error = switch (failure) {
             case LuaError own -> run.chargeError(own);
-            case OutOfMemoryError _ -> LuaError.ofMemory();
+            case OutOfMemoryError _ -> LuaError.outOfMemory();
             default -> run.chargeError(run.error("stack overflow"));
         };
         var at = run.currentCoroutine;
@@ -51,7 +51,7 @@ final class ProtectedCallState {
         coroutine.unwind(callDepth, top);
         run.javaCallDepth = javaCallDepth;
         run.activeHostCalls = activeHostCalls;
-        run.compiledDepth = compiledDepth;
-        run.heldBytes = heldBytes;
+        run.compiledCallDepth = compiledCallDepth;
+        run.hostHeldBytes = hostHeldBytes;
     }
 }

@@ -67,34 +67,34 @@ final class RegisterCode {
         return FIRST_NUMBER_LOCAL + 2 * register;
     }
 
-    void unbox() {
+    void emitUnbox() {
         bytecode.checkcast(CD_Double).invokevirtual(CD_Double, "doubleValue", MethodTypeDesc.of(CD_double));
     }
 
-    void box() {
+    void emitBox() {
         bytecode.invokestatic(CD_Double, "valueOf", MethodTypeDesc.of(CD_Double, CD_double));
     }
 
-    void loadSlotAddress(int register) {
+    void loadStackArrayAndIndex(int register) {
         bytecode.aload(STACK_LOCAL).iload(BASE_LOCAL).loadConstant(register).iadd();
     }
 
     void loadSlot(int register) {
-        loadSlotAddress(register);
+        loadStackArrayAndIndex(register);
         bytecode.aaload();
     }
 
     /// Generates code that stores the object on top of Java's stack in a register.
     void storeSlot(int register) {
         bytecode.astore(TEMPORARY_LOCAL);
-        loadSlotAddress(register);
+        loadStackArrayAndIndex(register);
         bytecode.aload(TEMPORARY_LOCAL).aastore();
     }
 
     /// Generates code that stores the number on top of Java's stack in a register.
     void storeNumber(int register) {
         if (types.isCaptured(register)) {
-            box();
+            emitBox();
             storeSlot(register);
         } else {
             bytecode.dstore(numberLocal(register));
@@ -103,7 +103,7 @@ final class RegisterCode {
 
     void storeBoxed(int register) {
         bytecode.dload(numberLocal(register));
-        box();
+        emitBox();
         storeSlot(register);
     }
 
@@ -115,7 +115,7 @@ final class RegisterCode {
                 .loadConstant(register)
                 .iadd();
         bytecode.dload(numberLocal(register));
-        box();
+        emitBox();
         bytecode.aastore();
     }
 
@@ -137,11 +137,11 @@ final class RegisterCode {
     }
 
     void loadOperand(int pc, int operand) {
-        if (operand >= Op.FIRST_CONSTANT) {
-            loadConstant(operand - Op.FIRST_CONSTANT);
+        if (operand >= Op.FIRST_CONSTANT_OPERAND) {
+            loadConstant(operand - Op.FIRST_CONSTANT_OPERAND);
         } else if (types.isNumber(pc, operand)) {
             bytecode.dload(numberLocal(operand));
-            box();
+            emitBox();
         } else {
             loadSlot(operand);
         }
@@ -152,9 +152,9 @@ final class RegisterCode {
     }
 
     void loadNumber(int operand) {
-        if (operand >= Op.FIRST_CONSTANT) {
+        if (operand >= Op.FIRST_CONSTANT_OPERAND) {
             bytecode.loadConstant(
-                    (double) (Double) Objects.requireNonNull(prototype.constants[operand - Op.FIRST_CONSTANT]));
+                    (double) (Double) Objects.requireNonNull(prototype.constants[operand - Op.FIRST_CONSTANT_OPERAND]));
         } else {
             bytecode.dload(numberLocal(operand));
         }
@@ -166,14 +166,15 @@ final class RegisterCode {
     }
 
     boolean isStringConstant(int operand) {
-        return operand >= Op.FIRST_CONSTANT && prototype.constants[operand - Op.FIRST_CONSTANT] instanceof LuaString;
+        return operand >= Op.FIRST_CONSTANT_OPERAND
+                && prototype.constants[operand - Op.FIRST_CONSTANT_OPERAND] instanceof LuaString;
     }
 
     void loadBoolean(boolean value) {
         bytecode.getstatic(ConstantDescs.CD_Boolean, value ? "TRUE" : "FALSE", ConstantDescs.CD_Boolean);
     }
 
-    void move(int pc, int to, int from) {
+    void emitMove(int pc, int to, int from) {
         if (types.isNumber(pc, from)) {
             bytecode.dload(numberLocal(from));
             storeNumber(to);
@@ -190,11 +191,11 @@ final class RegisterCode {
                 .aaload();
     }
 
-    void setPc(int pc) {
+    void emitSetPc(int pc) {
         bytecode.aload(FRAME_LOCAL).loadConstant(pc + 1).putfield(CD_FRAME, "pc", CD_int);
     }
 
-    void setTop(int register) {
+    void emitSetTop(int register) {
         bytecode.aload(COROUTINE_LOCAL)
                 .iload(BASE_LOCAL)
                 .loadConstant(register)
@@ -202,7 +203,7 @@ final class RegisterCode {
                 .putfield(CD_COROUTINE, "top", CD_int);
     }
 
-    void restoreTop() {
+    void emitRestoreTop() {
         bytecode.aload(COROUTINE_LOCAL)
                 .aload(FRAME_LOCAL)
                 .getfield(CD_FRAME, "top", CD_int)

@@ -23,9 +23,9 @@ final class RegisterTypes {
         this.registerCount = prototype.stackSize;
         this.numberRegistersByPc = new BitSet[code.length];
         this.liveRegistersByPc = new BitSet[code.length];
-        findCaptured();
-        findNumbers();
-        findLive();
+        findCapturedRegisters();
+        findNumberRegisters();
+        findLiveRegisters();
     }
 
     boolean isReachable(int pc) {
@@ -44,11 +44,11 @@ final class RegisterTypes {
         return capturedRegisters.get(register);
     }
 
-    private void findCaptured() {
+    private void findCapturedRegisters() {
         for (int pc = 0; pc < code.length; pc = nextPc(pc)) {
-            if (Op.of(code[pc]) == Op.CLOSURE) {
+            if (Op.opcodeOf(code[pc]) == Op.CLOSURE) {
                 for (int at = pc + 1; at < nextPc(pc); at++) {
-                    if (Op.of(code[at]) == Op.MOVE) {
+                    if (Op.opcodeOf(code[at]) == Op.MOVE) {
                         capturedRegisters.set(Op.b(code[at]));
                     }
                 }
@@ -59,7 +59,7 @@ final class RegisterTypes {
     /// The index of the next instruction. Skips the extra words that follow CLOSURE and SETLIST.
     int nextPc(int pc) {
         int instruction = code[pc];
-        return switch (Op.of(instruction)) {
+        return switch (Op.opcodeOf(instruction)) {
             case Op.CLOSURE -> pc + 1 + prototype.nestedFunctions[Op.bx(instruction)].upvalueNames.length;
             case Op.SETLIST -> Op.c(instruction) == 0 ? pc + 2 : pc + 1;
             default -> pc + 1;
@@ -68,7 +68,7 @@ final class RegisterTypes {
 
     private int[] successors(int pc) {
         int instruction = code[pc];
-        return switch (Op.of(instruction)) {
+        return switch (Op.opcodeOf(instruction)) {
             case Op.JMP, Op.FORPREP -> new int[] {pc + 1 + Op.jumpOffset(instruction)};
             case Op.FORLOOP -> new int[] {pc + 1, pc + 1 + Op.jumpOffset(instruction)};
             case Op.EQ, Op.LT, Op.LE, Op.TEST, Op.TESTSET, Op.TFORLOOP -> new int[] {pc + 1, pc + 2};
@@ -78,14 +78,14 @@ final class RegisterTypes {
         };
     }
 
-    private void findNumbers() {
+    private void findNumberRegisters() {
         numberRegistersByPc[0] = new BitSet();
         var pending = new ArrayDeque<Integer>();
         pending.add(0);
         while (!pending.isEmpty()) {
             int pc = pending.remove();
             for (int next : successors(pc)) {
-                var out = numbersAfter(pc, next);
+                var out = numberRegistersAfter(pc, next);
                 var existing = numberRegistersByPc[next];
                 if (existing == null) {
                     numberRegistersByPc[next] = out;
@@ -102,11 +102,11 @@ final class RegisterTypes {
     }
 
     /// The registers that hold numbers after the instruction at `pc`, if execution continues at `next`.
-    BitSet numbersAfter(int pc, int next) {
+    BitSet numberRegistersAfter(int pc, int next) {
         var out = (BitSet) numberRegistersByPc[pc].clone();
         int instruction = code[pc];
         int a = Op.a(instruction);
-        switch (Op.of(instruction)) {
+        switch (Op.opcodeOf(instruction)) {
             case Op.MOVE -> out.set(a, numberRegistersByPc[pc].get(Op.b(instruction)));
             case Op.LOADK -> out.set(a, prototype.constants[Op.bx(instruction)] instanceof Double);
             case Op.LOADNIL -> out.clear(a, Op.b(instruction) + 1);
@@ -146,12 +146,12 @@ final class RegisterTypes {
     }
 
     boolean isNumberOperand(int pc, int operand) {
-        return operand >= Op.FIRST_CONSTANT
-                ? prototype.constants[operand - Op.FIRST_CONSTANT] instanceof Double
+        return operand >= Op.FIRST_CONSTANT_OPERAND
+                ? prototype.constants[operand - Op.FIRST_CONSTANT_OPERAND] instanceof Double
                 : numberRegistersByPc[pc].get(operand);
     }
 
-    private void findLive() {
+    private void findLiveRegisters() {
         for (int pc = 0; pc < code.length; pc++) {
             liveRegistersByPc[pc] = new BitSet();
         }
@@ -160,7 +160,7 @@ final class RegisterTypes {
             hasChanged = false;
             for (int pc = code.length - 1; pc >= 0; pc--) {
                 if (isReachable(pc)) {
-                    var before = liveBefore(pc);
+                    var before = liveRegistersBefore(pc);
                     if (!before.equals(liveRegistersByPc[pc])) {
                         liveRegistersByPc[pc] = before;
                         hasChanged = true;
@@ -170,7 +170,7 @@ final class RegisterTypes {
         }
     }
 
-    private BitSet liveBefore(int pc) {
+    private BitSet liveRegistersBefore(int pc) {
         var before = new BitSet();
         for (int next : successors(pc)) {
             before.or(liveRegistersByPc[next]);
@@ -179,7 +179,7 @@ final class RegisterTypes {
         int a = Op.a(instruction);
         int b = Op.b(instruction);
         int c = Op.c(instruction);
-        switch (Op.of(instruction)) {
+        switch (Op.opcodeOf(instruction)) {
             case Op.MOVE, Op.UNM, Op.NOT, Op.LEN -> {
                 before.clear(a);
                 before.set(b);
@@ -231,7 +231,7 @@ final class RegisterTypes {
     }
 
     private static void markOperandLive(BitSet registers, int operand) {
-        if (operand < Op.FIRST_CONSTANT) {
+        if (operand < Op.FIRST_CONSTANT_OPERAND) {
             registers.set(operand);
         }
     }

@@ -4,7 +4,7 @@ package io.redpoll.lua;
 /// numbers, and Java's parser needs several times the memory of their text.
 final class ShortenedNumber {
     /// Numbers up to this length are not shortened.
-    static final int LENGTH_MAX = 2000;
+    static final int UNSHORTENED_LENGTH_MAX = 2000;
     /// More digits than this never change the result, because no midpoint between two doubles has as many.
     private static final int DIGITS_MAX = 1100;
 

@@ -190,11 +190,11 @@ final class StatementParser {
         declareHiddenLocal("(for step)", 2);
         function.declareLocal(variable, 3);
         tokens.expectAndSkip('=');
-        function.toNextRegister(expressionParser.parseExpression());
+        function.emitToNextRegister(expressionParser.parseExpression());
         tokens.expectAndSkip(',');
-        function.toNextRegister(expressionParser.parseExpression());
+        function.emitToNextRegister(expressionParser.parseExpression());
         if (tokens.skipIf(',')) {
-            function.toNextRegister(expressionParser.parseExpression());
+            function.emitToNextRegister(expressionParser.parseExpression());
         } else {
             function.code.emit(Op.encodeAbx(Op.LOADK, function.firstFreeRegister, function.addConstant(1)));
             function.reserveRegisters(1);
@@ -257,7 +257,7 @@ final class StatementParser {
         }
         var body = new Expression();
         Parser.parseNestedFunction(lexer, tokens, function, body, isMethod, line);
-        function.store(variable, body);
+        function.emitAssignment(variable, body);
         function.code.setLastLine(line);
     }
 
@@ -268,8 +268,8 @@ final class StatementParser {
         function.activateLocals(1);
         var body = new Expression();
         Parser.parseNestedFunction(lexer, tokens, function, body, false, lexer.line);
-        function.store(variable, body);
-        function.startLastLocalHere();
+        function.emitAssignment(variable, body);
+        function.startDebugRangeOfLastLocal();
     }
 
     private void parseLocalStatement() throws LuaSyntaxError {
@@ -290,7 +290,7 @@ final class StatementParser {
         }
         var e = new Expression();
         int count = expressionParser.parseExpressionList(e);
-        if (e.hasManyResults()) {
+        if (e.mayHaveMultipleResults()) {
             function.setResultCount(e, FunctionBuilder.ALL_RESULTS);
             if (e.kind == Kind.CALL && count == 1) {
                 int call = function.code.instructionAt(e.registerOrIndex);
@@ -298,9 +298,9 @@ final class StatementParser {
             }
             function.emitReturn(function.activeLocalCount, FunctionBuilder.ALL_RESULTS);
         } else if (count == 1) {
-            function.emitReturn(function.toAnyRegister(e), 1);
+            function.emitReturn(function.emitToAnyRegister(e), 1);
         } else {
-            function.toNextRegister(e);
+            function.emitToNextRegister(e);
             function.emitReturn(function.activeLocalCount, count);
         }
     }
@@ -332,13 +332,13 @@ final class StatementParser {
         int values = expressionParser.parseExpressionList(e);
         if (values == count) {
             function.setOneResult(e);
-            function.store(last.variable, e);
+            function.emitAssignment(last.variable, e);
             last = last.previous;
         } else {
             adjustValueCount(count, values, e);
         }
         for (; last != null; last = last.previous) {
-            function.store(last.variable, new Expression().set(Kind.FIXED, function.firstFreeRegister - 1));
+            function.emitAssignment(last.variable, new Expression().set(Kind.FIXED, function.firstFreeRegister - 1));
         }
     }
 
@@ -377,7 +377,7 @@ final class StatementParser {
     /// has not been completed yet.
     private void adjustValueCount(int variables, int values, Expression last) throws LuaSyntaxError {
         int extra = variables - values;
-        if (last.hasManyResults()) {
+        if (last.mayHaveMultipleResults()) {
             extra = Math.max(extra + 1, 0);
             function.setResultCount(last, extra);
             if (extra > 1) {
@@ -385,7 +385,7 @@ final class StatementParser {
             }
         } else {
             if (last.kind != Kind.VOID) {
-                function.toNextRegister(last);
+                function.emitToNextRegister(last);
             }
             if (extra > 0) {
                 int register = function.firstFreeRegister;

@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /// The iterator functions that `pairs` and `ipairs` return. The interpreter runs loops over them without calls.
 final class TableIterators {
     static final HostFunction PAIRS_ITERATOR = new HostFunction(TableIterators::next);
-    static final HostFunction IPAIRS_ITERATOR = new HostFunction(TableIterators::nextItem);
+    static final HostFunction IPAIRS_ITERATOR = new HostFunction(TableIterators::nextArrayItem);
 
     private TableIterators() {}
 
@@ -24,8 +24,8 @@ final class TableIterators {
         }
     }
 
-    private static void nextItem(HostCall call) {
-        int index = call.int32(2) + 1;
+    private static void nextArrayItem(HostCall call) {
+        int index = call.int32Argument(2) + 1;
         var value = call.table(1).get(index);
         if (value != null) {
             call.push(index);

@@ -28,7 +28,7 @@ final class TableParser {
     void parse(Expression e) throws LuaSyntaxError {
         int line = lexer.line;
         int at = function.code.emit(Op.encodeAbc(Op.NEWTABLE, 0, 0, 0));
-        function.toNextRegister(e.set(Kind.RELOCATABLE, at));
+        function.emitToNextRegister(e.set(Kind.RELOCATABLE, at));
         table.set(e);
         tokens.expectAndSkip('{');
         do {
@@ -55,9 +55,9 @@ final class TableParser {
         var key = lexer.token == Token.NAME ? expressionParser.parseNameAsKey() : expressionParser.parseBracketedKey();
         fieldCount++;
         tokens.expectAndSkip('=');
-        int keyOperand = function.toOperand(key);
+        int keyOperand = function.emitAsOperand(key);
         var value = expressionParser.parseExpression();
-        function.code.emit(Op.encodeAbc(Op.SETTABLE, table.registerOrIndex, keyOperand, function.toOperand(value)));
+        function.code.emit(Op.encodeAbc(Op.SETTABLE, table.registerOrIndex, keyOperand, function.emitAsOperand(value)));
         function.firstFreeRegister = register;
     }
 
@@ -65,9 +65,9 @@ final class TableParser {
         if (lastItem.kind == Kind.VOID) {
             return;
         }
-        function.toNextRegister(lastItem);
+        function.emitToNextRegister(lastItem);
         lastItem.set(Kind.VOID, 0);
-        if (FunctionBuilder.isBatchFull(pendingItemCount)) {
+        if (FunctionBuilder.isSetListBatchFull(pendingItemCount)) {
             function.setList(table.registerOrIndex, listItemCount, pendingItemCount);
             pendingItemCount = 0;
         }
@@ -77,13 +77,13 @@ final class TableParser {
         if (pendingItemCount == 0) {
             return;
         }
-        if (lastItem.hasManyResults()) {
+        if (lastItem.mayHaveMultipleResults()) {
             function.setResultCount(lastItem, FunctionBuilder.ALL_RESULTS);
             function.setList(table.registerOrIndex, listItemCount, FunctionBuilder.ALL_RESULTS);
             listItemCount--;
         } else {
             if (lastItem.kind != Kind.VOID) {
-                function.toNextRegister(lastItem);
+                function.emitToNextRegister(lastItem);
             }
             function.setList(table.registerOrIndex, listItemCount, pendingItemCount);
         }

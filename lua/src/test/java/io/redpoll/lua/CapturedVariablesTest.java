@@ -22,7 +22,7 @@ class CapturedVariablesTest {
     }
 
     @Test
-    void iteratorCountsAsChanged() {
+    void capturedIteratorCountsAsChanged() {
         var run = Scripts.run();
         var code = Scripts.compile("local words = ('a b'):gmatch('%a') return function() return words() end");
         var function = (LuaFunction) Objects.requireNonNull(code.execute(run)[0]);
@@ -31,7 +31,7 @@ class CapturedVariablesTest {
     }
 
     @Test
-    void measuringStopsAboveTheLimit() {
+    void reachableBytesAreCountedOnlyUpToTheLimit() {
         var functions = keeping(20_000);
 
         assertTrue(

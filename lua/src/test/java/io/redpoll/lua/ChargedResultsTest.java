@@ -68,7 +68,7 @@ class ChargedResultsTest {
                 LuaCalls.call(run, pcall, Scripts.compile(text).load(run), LuaString.wrap(new byte[1 << 20]), part);
 
         assertEquals(LuaString.of("not enough memory"), results[1]);
-        return run.allocatedBytes();
+        return run.totalAllocatedBytes();
     }
 
     /// Measures only the last of three calls, so that shared constants do not count.
@@ -87,8 +87,8 @@ class ChargedResultsTest {
             kept.add(holder);
             holderBytes += holder.heapBytes();
             before = after;
-            after = LuaRun.reachableBytesOf(kept, Long.MAX_VALUE) - holderBytes - run.allocatedBytes();
+            after = LuaRun.reachableBytesOf(kept, Long.MAX_VALUE) - holderBytes - run.totalAllocatedBytes();
         }
-        unchargedBytes.merge(call.string(1).toString(), after - before, Math::max);
+        unchargedBytes.merge(call.stringArgument(1).toString(), after - before, Math::max);
     }
 }

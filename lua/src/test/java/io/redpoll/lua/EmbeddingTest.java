@@ -17,7 +17,8 @@ final class EmbeddingTest {
         var globals = new LuaTable();
         BaseLibrary.install(setUp, globals);
         var strings = Libraries.install(setUp, globals, new RandomSequence());
-        globals.put(setUp, "greet", new HostFunction(call -> call.push(LuaString.of("hello, " + call.string(1)))));
+        globals.put(
+                setUp, "greet", new HostFunction(call -> call.push(LuaString.of("hello, " + call.stringArgument(1)))));
         var code = LuaCode.compile(LuaString.of("return greet(...):upper()"), "@example");
 
         var run = new LuaRun(globals.copy(), LuaRun.DEFAULT_MEMORY_BYTES_MAX);

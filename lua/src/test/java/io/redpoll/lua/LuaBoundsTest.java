@@ -62,7 +62,7 @@ final class LuaBoundsTest {
 
     /// The number of the last group of 50 items has the bits of a LOADNIL.
     @Test
-    void nilAfterAVeryLongConstructorDoesNotChangeIt() {
+    void nilLocalsDoNotCorruptAHugeTableConstructor() {
         var source = "local t = {" + "1,".repeat(819_301) + "} local a, b return #t, t[819301]";
 
         assertEquals("819301 1", Scripts.eval(source));
@@ -77,7 +77,7 @@ final class LuaBoundsTest {
 
     /// With keys that collide, one rehash can take minutes.
     @Test
-    void rehashIsStoppedAndKeepsTheEntries() {
+    void stoppedRehashKeepsTheTableEntries() {
         var run = Scripts.run();
         var table = new LuaTable();
         for (int i = 0; i < 64; i++) {
@@ -96,7 +96,7 @@ final class LuaBoundsTest {
     @ParameterizedTest
     @Timeout(20)
     @ValueSource(ints = {30, 10_000})
-    void returnFromADeepRecursionIsStopped(int comparisons) throws InterruptedException {
+    void runCanBeStoppedWhileDeepRecursionUnwinds(int comparisons) throws InterruptedException {
         var function = "local function f(d, s, t) if d > 0 then f(d - 1, s, t) end "
                 + "if s == t then end ".repeat(comparisons) + "end";
         var calls = " for i = 1, 100 do f(100, 1, 1) end local k = ('x'):rep(2000) f(16000, k:rep(4000), k:rep(4000))";
@@ -294,7 +294,7 @@ final class LuaBoundsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"assert(false, s)", "cjson.encode_keep_buffer(s)"})
-    void copiesForAnErrorCountAsMemory(String call) {
+    void stringsCopiedIntoErrorsCountAsMemory(String call) {
         assertOutOfMemory("local s = ('x'):rep(4e5) " + call);
     }
 
@@ -308,7 +308,7 @@ final class LuaBoundsTest {
     }
 
     @Test
-    void namesThatEachEnclosingFunctionCachesCountAsMemory() {
+    void cachedVariableNamesCountAsCompilerMemory() {
         assertOutOfMemory("""
                 local names = 'a'
                 for i = 1, 500 do names = names .. ',a' .. i end
@@ -323,7 +323,7 @@ final class LuaBoundsTest {
     @Test
     void functionIsInterpretedWhileClassesTakeTooMuchMemory() {
         var function = Scripts.compile("return 1").mainProfile;
-        var charge = HotFunctions.chargeClassMemory(Object.class, HotFunctions.CLASSES_BYTES_MAX);
+        var charge = HotFunctions.chargeClassMemory(Object.class, HotFunctions.COMPILED_CLASS_BYTES_MAX);
         try {
             HotFunctions.compile(function, 0, 0);
         } finally {
@@ -345,7 +345,7 @@ final class LuaBoundsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"return %s ^ %s == %s", "local a = %s return a ^ %s == %s", "return '%s' ^ %s == %s"})
-    void repeatableRunHasTheSamePowersOnAllProcessors(String comparison) {
+    void repeatableRunComputesPowEquallyOnAllProcessors(String comparison) {
         var run = Scripts.run();
         run.makeRepeatable();
 
@@ -358,7 +358,7 @@ final class LuaBoundsTest {
     }
 
     @Test
-    void repeatableRunKeepsNoValuesThatNumbersHaveReplaced() {
+    void repeatableRunFreesValuesOverwrittenByNumbers() {
         var run = Scripts.run(MEMORY_MAX);
         run.makeRepeatable();
 
@@ -388,12 +388,12 @@ final class LuaBoundsTest {
         var table = new LuaTable(LuaRun.forSetUp(), 1_000, 0);
         table.put(LuaRun.forSetUp(), 1_000, LuaString.EMPTY);
         var run = Scripts.run();
-        long before = run.allocatedBytes();
+        long before = run.totalAllocatedBytes();
         run.stop();
 
         assertThrows(LuaStopped.class, () -> table.resize(run, 0, 1));
 
-        assertEquals(before, run.allocatedBytes());
+        assertEquals(before, run.totalAllocatedBytes());
     }
 
     /// An open variable would let a library keep the whole run alive.
@@ -404,7 +404,7 @@ final class LuaBoundsTest {
         var kept = new ArrayList<LuaClosure>();
         var fail = new HostFunction(host -> {
             kept.add((LuaClosure) Objects.requireNonNull(host.at(1)));
-            run.charge(MEMORY_MAX - run.memory());
+            run.charge(MEMORY_MAX - run.usedBytes());
             run.stop();
             throw new LuaError("failed");
         });
@@ -446,7 +446,7 @@ final class LuaBoundsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"COMPILED", "LOOPS_COMPILED"})
-    void pausedLoopsContinueInTheInterpreter(Scripts.Form form) {
+    void pausedCompiledLoopsContinueInTheInterpreter(Scripts.Form form) {
         var code = form.of(Scripts.compile("""
                 local step, sum = ..., 0
                 local function add(i) local n, j = 0, 0 while j < 4 do step() j = j + 1 n = n + i * j end return n end
@@ -455,7 +455,7 @@ final class LuaBoundsTest {
         var run = Scripts.run();
         var depths = new ArrayList<Integer>();
         var step = new HostFunction(_ -> {
-            depths.add(run.compiledDepth);
+            depths.add(run.compiledCallDepth);
             LuaCode.pauseCompiledFunctions(depths.size() > 5);
         });
 

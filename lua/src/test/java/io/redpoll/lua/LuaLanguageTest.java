@@ -63,7 +63,7 @@ final class LuaLanguageTest {
     /// Lua 5.1 mixes up the variables of such a loop. Version 5.3.4 has fixed that.
     @ParameterizedTest
     @ValueSource(strings = {"'extra'", "1, 2, 3", "unpack({1, 2})", "..."})
-    void loopIgnoresExpressionsAfterTheThird(String extra) {
+    void genericForIgnoresExpressionsAfterTheThird(String extra) {
         assertResult(
                 "5",
                 "local function f(...) for _ in next, {1}, nil, %s do local x = 5 for i = 1, 2 do i = {} end"

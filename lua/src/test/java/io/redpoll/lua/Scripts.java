@@ -27,7 +27,7 @@ public final class Scripts {
                 profile.compiledFunction = FunctionCompiler.compile(prototype);
             } else if (this == LOOPS_COMPILED) {
                 for (int pc = 0; pc < prototype.code.length; pc++) {
-                    int operation = Op.of(prototype.code[pc]);
+                    int operation = Op.opcodeOf(prototype.code[pc]);
                     if (operation == Op.FORLOOP || operation == Op.JMP) {
                         FunctionCompiler.compileLoop(profile, pc, pc);
                     }
@@ -56,7 +56,7 @@ public final class Scripts {
         }
         var metatable = new LuaTable();
         metatable.put(SET_UP, "__index", new HostFunction(call -> {
-            throw call.error("Script attempted to access nonexistent global variable '" + call.string(2) + "'");
+            throw call.error("Script attempted to access nonexistent global variable '" + call.stringArgument(2) + "'");
         }));
         globals.setMetatable(metatable);
         globals.setReadonly(true);

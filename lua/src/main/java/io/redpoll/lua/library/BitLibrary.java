@@ -22,9 +22,9 @@ public final class BitLibrary {
         return new LibraryTable(run, 12)
                 .add("tobit", unaryFunction(a -> a))
                 .add("bnot", unaryFunction(a -> ~a))
-                .add("band", foldingFunction((a, b) -> a & b))
-                .add("bor", foldingFunction((a, b) -> a | b))
-                .add("bxor", foldingFunction((a, b) -> a ^ b))
+                .add("band", reducingFunction((a, b) -> a & b))
+                .add("bor", reducingFunction((a, b) -> a | b))
+                .add("bxor", reducingFunction((a, b) -> a ^ b))
                 .add("lshift", shiftFunction((a, n) -> a << n))
                 .add("rshift", shiftFunction((a, n) -> a >>> n))
                 .add("arshift", shiftFunction((a, n) -> a >> n))
@@ -47,7 +47,7 @@ public final class BitLibrary {
         return call -> call.push((double) operator.applyAsInt(int32Argument(call, 1)));
     }
 
-    private static HostFunction.Body foldingFunction(IntBinaryOperator operator) {
+    private static HostFunction.Body reducingFunction(IntBinaryOperator operator) {
         return call -> {
             int result = int32Argument(call, 1);
             for (int i = call.count(); i > 1; i--) {

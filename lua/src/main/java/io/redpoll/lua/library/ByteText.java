@@ -62,7 +62,7 @@ final class ByteText {
         return this;
     }
 
-    ByteText fill(int value, int count) {
+    ByteText addRepeated(int value, int count) {
         if (count > 0) {
             ensureRoom(count);
             Arrays.fill(bytes, size, size + count, (byte) value);

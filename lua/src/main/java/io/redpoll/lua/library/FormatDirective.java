@@ -42,7 +42,7 @@ final class FormatDirective {
             position++;
             precision = parseTwoDigits();
         }
-        if (isDigit()) {
+        if (isAtDigit()) {
             throw new Malformed("invalid format (width or precision too long)");
         }
     }
@@ -66,14 +66,14 @@ final class FormatDirective {
         return position < format.length ? format[position] : 0;
     }
 
-    private boolean isDigit() {
+    private boolean isAtDigit() {
         return peek() >= '0' && peek() <= '9';
     }
 
     /// Parses a number of at most two digits.
     private int parseTwoDigits() {
         int value = 0;
-        for (int i = 0; i < 2 && isDigit(); i++) {
+        for (int i = 0; i < 2 && isAtDigit(); i++) {
             value = 10 * value + peek() - '0';
             position++;
         }
@@ -98,12 +98,12 @@ final class FormatDirective {
     void writeCharacter(ByteText out, int value) {
         int padding = Math.max(width - 1, 0);
         if (!isLeftAligned) {
-            out.fill(' ', padding);
+            out.addRepeated(' ', padding);
         }
         if (value != 0) {
             out.add(value);
             if (isLeftAligned) {
-                out.fill(' ', padding);
+                out.addRepeated(' ', padding);
             }
         }
     }
@@ -117,11 +117,11 @@ final class FormatDirective {
         }
         int padding = width - length;
         if (!isLeftAligned) {
-            out.fill(' ', padding);
+            out.addRepeated(' ', padding);
         }
         out.add(value, 0, length);
         if (isLeftAligned) {
-            out.fill(' ', padding);
+            out.addRepeated(' ', padding);
         }
     }
 
@@ -169,17 +169,17 @@ final class FormatDirective {
         }
         int padding = width - prefix.length() - Math.max(zeros, 0) - shown.length();
         if (!isLeftAligned) {
-            out.fill(' ', padding);
+            out.addRepeated(' ', padding);
         }
-        out.add(prefix).fill('0', zeros).add(shown);
+        out.add(prefix).addRepeated('0', zeros).add(shown);
         if (isLeftAligned) {
-            out.fill(' ', padding);
+            out.addRepeated(' ', padding);
         }
     }
 
     /// Formats `%e %E %f %g %G`.
     void writeFloat(ByteText out, double value) {
-        String sign = signPrefix(LuaNumbers.isNegative(value));
+        String sign = signPrefix(LuaNumbers.hasSignBit(value));
         boolean isFinite = Double.isFinite(value);
         String digits = isFinite ? formatMagnitude(Math.abs(value)) : Double.isNaN(value) ? "nan" : "inf";
         if (conversionLetter() == 'E' || conversionLetter() == 'G') {
@@ -187,11 +187,11 @@ final class FormatDirective {
         }
         int padding = width - sign.length() - digits.length();
         if (isLeftAligned) {
-            out.add(sign).add(digits).fill(' ', padding);
+            out.add(sign).add(digits).addRepeated(' ', padding);
         } else if (isZeroPadded && isFinite) {
-            out.add(sign).fill('0', padding).add(digits);
+            out.add(sign).addRepeated('0', padding).add(digits);
         } else {
-            out.fill(' ', padding).add(sign).add(digits);
+            out.addRepeated(' ', padding).add(sign).add(digits);
         }
     }
 

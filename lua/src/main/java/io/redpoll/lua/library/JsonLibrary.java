@@ -34,13 +34,13 @@ public final class JsonLibrary {
         return new LibraryTable(run, 0)
                 .add("encode", this::encode)
                 .add("decode", this::decode)
-                .add("encode_sparse_array", call -> settingsToChange(call).configureSparseArrays(call))
-                .add("encode_max_depth", call -> settingsToChange(call).configureEncodeDepth(call))
-                .add("decode_max_depth", call -> settingsToChange(call).configureDecodeDepth(call))
-                .add("encode_number_precision", call -> settingsToChange(call).configurePrecision(call))
-                .add("encode_keep_buffer", call -> settingsToChange(call).configureKeepBuffer(call))
-                .add("encode_invalid_numbers", call -> settingsToChange(call).configureEncodeInvalid(call))
-                .add("decode_invalid_numbers", call -> settingsToChange(call).configureDecodeInvalid(call))
+                .add("encode_sparse_array", call -> writableSettings(call).configureSparseArrays(call))
+                .add("encode_max_depth", call -> writableSettings(call).configureEncodeDepth(call))
+                .add("decode_max_depth", call -> writableSettings(call).configureDecodeDepth(call))
+                .add("encode_number_precision", call -> writableSettings(call).configurePrecision(call))
+                .add("encode_keep_buffer", call -> writableSettings(call).configureKeepBuffer(call))
+                .add("encode_invalid_numbers", call -> writableSettings(call).configureEncodeInvalidNumbers(call))
+                .add("decode_invalid_numbers", call -> writableSettings(call).configureDecodeInvalidNumbers(call))
                 .add("new", call -> call.push(new JsonLibrary(false).table(call.run())))
                 .add("null", LuaNull.VALUE)
                 .add("_NAME", run.newString("cjson"))
@@ -53,7 +53,7 @@ public final class JsonLibrary {
     }
 
     /// The settings for a function that changes them if it has arguments.
-    private JsonSettings settingsToChange(HostCall call) {
+    private JsonSettings writableSettings(HostCall call) {
         if (isShared && call.count() > 0 && call.run().pendingSharedChange() == null) {
             call.run().setPendingSharedChange(new Change(this, settings.copy()));
         }
@@ -73,6 +73,6 @@ public final class JsonLibrary {
 
     private void decode(HostCall call) {
         checkOneArgument(call);
-        new JsonReader(call, currentSettings(call), call.string(1).bytes()).read();
+        new JsonReader(call, currentSettings(call), call.stringArgument(1).bytes()).read();
     }
 }

@@ -100,13 +100,13 @@ final class JsonReader {
         switch (tokens.type()) {
             case STRING, NUMBER, BOOLEAN -> addValue(tokens.value());
             case NULL -> addValue(LuaNull.VALUE);
-            case OBJECT_BEGIN -> begin(true);
-            case ARRAY_BEGIN -> begin(false);
+            case OBJECT_BEGIN -> beginContainer(true);
+            case ARRAY_BEGIN -> beginContainer(false);
             default -> throw unexpectedTokenError("value");
         }
     }
 
-    private void begin(boolean isObject) {
+    private void beginContainer(boolean isObject) {
         int depth = containers.size() + 1;
         int needed = isObject ? 3 : 2;
         if (depth > settings.decodeDepthMax() || usedStackSlots + needed > STACK_SLOTS_MAX) {

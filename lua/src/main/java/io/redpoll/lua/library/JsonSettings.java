@@ -4,8 +4,8 @@ import io.redpoll.lua.HostCall;
 
 /// The settings of `cjson`, which scripts can change. Not thread-safe: [JsonLibrary] changes a copy of shared settings.
 final class JsonSettings {
-    private static final String[] OFF_ON = {"off", "on"};
-    private static final String[] OFF_ON_NULL = {"off", "on", "null"};
+    private static final String[] OFF_ON_CHOICES = {"off", "on"};
+    private static final String[] OFF_ON_NULL_CHOICES = {"off", "on", "null"};
     static final int INVALID_AS_NULL = 2;
 
     private int convertsSparseArrays;
@@ -65,7 +65,7 @@ final class JsonSettings {
 
     void configureSparseArrays(HostCall call) {
         checkArgumentCount(call, 3);
-        convertsSparseArrays = readChoiceSetting(call, 1, convertsSparseArrays, OFF_ON);
+        convertsSparseArrays = readChoiceSetting(call, 1, convertsSparseArrays, OFF_ON_CHOICES);
         sparseRatio = readIntegerSetting(call, 2, sparseRatio, 0, Integer.MAX_VALUE);
         sparseSafeIndexMax = readIntegerSetting(call, 3, sparseSafeIndexMax, 0, Integer.MAX_VALUE);
     }
@@ -88,17 +88,17 @@ final class JsonSettings {
     /// Stores the setting, which has no visible effect.
     void configureKeepBuffer(HostCall call) {
         checkArgumentCount(call, 1);
-        keepsBuffer = readChoiceSetting(call, 1, keepsBuffer, OFF_ON);
+        keepsBuffer = readChoiceSetting(call, 1, keepsBuffer, OFF_ON_CHOICES);
     }
 
-    void configureEncodeInvalid(HostCall call) {
+    void configureEncodeInvalidNumbers(HostCall call) {
         checkArgumentCount(call, 1);
-        invalidNumberEncoding = readChoiceSetting(call, 1, invalidNumberEncoding, OFF_ON_NULL);
+        invalidNumberEncoding = readChoiceSetting(call, 1, invalidNumberEncoding, OFF_ON_NULL_CHOICES);
     }
 
-    void configureDecodeInvalid(HostCall call) {
+    void configureDecodeInvalidNumbers(HostCall call) {
         checkArgumentCount(call, 1);
-        decodesInvalidNumbers = readChoiceSetting(call, 1, decodesInvalidNumbers, OFF_ON);
+        decodesInvalidNumbers = readChoiceSetting(call, 1, decodesInvalidNumbers, OFF_ON_CHOICES);
     }
 
     private static void checkArgumentCount(HostCall call, int max) {
@@ -111,7 +111,7 @@ final class JsonSettings {
     private static int readIntegerSetting(HostCall call, int argument, int old, int min, int max) {
         int value = old;
         if (call.at(argument) != null) {
-            value = call.int32(argument);
+            value = call.int32Argument(argument);
             if (value < min || value > max) {
                 throw call.argumentError(1, "expected integer between " + min + " and " + max);
             }
@@ -137,7 +137,7 @@ final class JsonSettings {
     }
 
     private static int indexOfOption(HostCall call, int argument, String[] names) {
-        byte[] option = call.string(argument).bytes();
+        byte[] option = call.stringArgument(argument).bytes();
         call.run().charge(4L * option.length); // the copies for the error
         String text = new String(
                 option, 0, LuaPattern.lengthUntilZeroByte(option), java.nio.charset.StandardCharsets.ISO_8859_1);

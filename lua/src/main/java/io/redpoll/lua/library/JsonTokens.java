@@ -90,14 +90,14 @@ final class JsonTokens {
             case 0 -> type = Type.END;
             case '"' -> readString();
             case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> {
-                if (!settings.decodesInvalidNumbers() && isInvalidNumber()) {
-                    error("invalid number");
+                if (!settings.decodesInvalidNumbers() && isAtNonJsonNumber()) {
+                    setErrorToken("invalid number");
                 } else {
                     readNumber();
                 }
             }
             case 'f', 'i', 'I', 'n', 'N', 't', '+' -> readWord();
-            default -> error("invalid token");
+            default -> setErrorToken("invalid token");
         }
     }
 
@@ -106,27 +106,27 @@ final class JsonTokens {
         position++;
     }
 
-    private void error(String message) {
+    private void setErrorToken(String message) {
         type = Type.ERROR;
         index = position;
         errorText = message;
     }
 
     private void readWord() {
-        if (isWord("true", 4)) {
+        if (isAtWord("true", 4)) {
             readConstant(Type.BOOLEAN, true, 4);
-        } else if (isWord("false", 5)) {
+        } else if (isAtWord("false", 5)) {
             readConstant(Type.BOOLEAN, false, 5);
-        } else if (isWord("null", 4)) {
+        } else if (isAtWord("null", 4)) {
             readConstant(Type.NULL, null, 4);
-        } else if (settings.decodesInvalidNumbers() && isInvalidNumber()) {
+        } else if (settings.decodesInvalidNumbers() && isAtNonJsonNumber()) {
             readNumber();
         } else {
-            error("invalid token");
+            setErrorToken("invalid token");
         }
     }
 
-    private boolean isWord(String word, int length) {
+    private boolean isAtWord(String word, int length) {
         for (int i = 0; i < length; i++) {
             if (peek(i) != word.charAt(i)) {
                 return false;
@@ -142,7 +142,7 @@ final class JsonTokens {
     }
 
     /// Whether it is a number that C can parse but JSON does not allow.
-    private boolean isInvalidNumber() {
+    private boolean isAtNonJsonNumber() {
         if (peek(0) == '+') {
             return true;
         }
@@ -166,12 +166,12 @@ final class JsonTokens {
 
     private void readNumber() {
         var number = new NumberScan(json, position, json.length);
-        if (number.isFound()) {
+        if (number.hasNumber()) {
             type = Type.NUMBER;
             value = number.value();
             position = number.end();
         } else {
-            error("invalid number");
+            setErrorToken("invalid number");
         }
     }
 
@@ -205,7 +205,7 @@ final class JsonTokens {
         System.arraycopy(json, from, unescapedBytes, 0, unescapedLength);
         while (peek(0) != '"') {
             if (peek(0) == 0) {
-                error("unexpected end of string");
+                setErrorToken("unexpected end of string");
                 return;
             }
             if (peek(0) != '\\') {
@@ -234,7 +234,7 @@ final class JsonTokens {
                 return readUnicodeEscape();
             }
             default -> {
-                error("invalid escape code");
+                setErrorToken("invalid escape code");
                 return false;
             }
         }
@@ -255,7 +255,7 @@ final class JsonTokens {
             }
         }
         if (unit < 0) {
-            error("invalid unicode escape code");
+            setErrorToken("invalid unicode escape code");
             return false;
         }
         appendUtf8(unit);

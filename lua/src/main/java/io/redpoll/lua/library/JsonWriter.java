@@ -74,7 +74,7 @@ final class JsonWriter {
     }
 
     LuaString write(@Nullable Object value) {
-        begin(value);
+        beginValue(value);
         for (var level = openTables.peek(); level != null; level = openTables.peek()) {
             call.run().checkpoint();
             if (level.isArray()) {
@@ -94,7 +94,7 @@ final class JsonWriter {
         if (level.index++ > 0) {
             text.add(',');
         }
-        begin(level.table.get(level.index));
+        beginValue(level.table.get(level.index));
     }
 
     private void writeNextObjectMember(Level level) {
@@ -120,7 +120,7 @@ final class JsonWriter {
             case null, default ->
                 throw serializationError(level.table.keyAt(level.tableSlot), "table key must be a number or string");
         }
-        begin(level.table.valueAt(level.tableSlot));
+        beginValue(level.table.valueAt(level.tableSlot));
     }
 
     private void endTable(Level level, char bracket) {
@@ -130,19 +130,19 @@ final class JsonWriter {
     }
 
     /// Writes a value; for a table, only its beginning.
-    private void begin(@Nullable Object value) {
+    private void beginValue(@Nullable Object value) {
         switch (value) {
             case LuaString string -> write(string);
             case Double number -> write(number.doubleValue());
             case Boolean flag -> text.add(flag ? "true" : "false");
-            case LuaTable table -> begin(table);
+            case LuaTable table -> beginTable(table);
             case LuaNull _ -> text.add("null");
             case null -> text.add("null");
             default -> throw serializationError(value, "type not supported");
         }
     }
 
-    private void begin(LuaTable table) {
+    private void beginTable(LuaTable table) {
         int depth = openTables.size() + 1;
         if (depth > settings.encodeDepthMax() || usedStackSlots + STACK_SLOTS_PER_TABLE > STACK_SLOTS_MAX) {
             throw call.error("Cannot serialise, excessive nesting (" + depth + ")");
@@ -182,13 +182,13 @@ final class JsonWriter {
 
     private void write(double number) {
         if (!Double.isFinite(number)) {
-            writeInvalid(number);
+            writeNanOrInfinity(number);
         } else {
             text.add(LuaNumbers.format(number, settings.numberPrecision()));
         }
     }
 
-    private void writeInvalid(double number) {
+    private void writeNanOrInfinity(double number) {
         switch (settings.invalidNumberEncoding()) {
             case 0 -> throw serializationError(number, "must not be NaN or Inf");
             case JsonSettings.INVALID_AS_NULL -> text.add("null");

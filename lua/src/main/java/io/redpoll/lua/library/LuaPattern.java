@@ -13,7 +13,7 @@ final class LuaPattern {
     static final byte OPEN_CAPTURE = 2;
     static final byte OPEN_POSITION_CAPTURE = 3;
     static final byte CLOSE_CAPTURE = 4;
-    static final byte BALANCE = 5;
+    static final byte BALANCED_MATCH = 5;
     static final byte FRONTIER = 6;
     static final byte BACK_REFERENCE = 7;
     static final byte ANY_BYTE = 8;
@@ -28,8 +28,8 @@ final class LuaPattern {
     private static final String CLASS_LETTERS = "acdlpsuwxzACDLPSUWXZ";
 
     /// The set of each of these letters.
-    private static final long[][] CLASS_SETS =
-            CLASS_LETTERS.chars().mapToObj(LuaPattern::setOfClass).toArray(long[][]::new);
+    private static final long[][] BYTE_SETS_BY_CLASS =
+            CLASS_LETTERS.chars().mapToObj(LuaPattern::byteSetOfClass).toArray(long[][]::new);
 
     final byte[] itemKinds;
     /// For each item: `?`, `*`, `+` or `-`; 0 if it is not repeated.
@@ -45,7 +45,7 @@ final class LuaPattern {
 
     private final byte[] source;
     private final int sourceLength;
-    private int setCount;
+    private int byteSetCount;
 
     /// @param mayBeAnchored whether `^` at the start is an anchor instead of a plain character
     LuaPattern(LuaRun run, byte[] source, boolean mayBeAnchored) {
@@ -73,7 +73,7 @@ final class LuaPattern {
     }
 
     /// Whether a pattern has no special characters.
-    static boolean isPlain(byte[] source) {
+    static boolean hasNoSpecialCharacters(byte[] source) {
         for (byte c : source) {
             switch (c) {
                 case 0 -> {
@@ -143,7 +143,7 @@ final class LuaPattern {
         if (from + 1 >= sourceLength) {
             return markMalformed(item, "unbalanced pattern");
         }
-        itemKinds[item] = BALANCE;
+        itemKinds[item] = BALANCED_MATCH;
         itemOperands[item] = byteAt(from) << 8 | byteAt(from + 1);
         return from + 2;
     }
@@ -226,9 +226,9 @@ final class LuaPattern {
     }
 
     private int newSet() {
-        int set = LONGS_PER_SET * setCount++;
+        int set = LONGS_PER_SET * byteSetCount++;
         if (set == byteSets.length) {
-            byteSets = Arrays.copyOf(byteSets, set + LONGS_PER_SET * (1 + setCount / 2));
+            byteSets = Arrays.copyOf(byteSets, set + LONGS_PER_SET * (1 + byteSetCount / 2));
         }
         return set;
     }
@@ -274,13 +274,13 @@ final class LuaPattern {
             add(set, letter);
             return;
         }
-        var members = CLASS_SETS[CLASS_LETTERS.indexOf(letter)];
+        var members = BYTE_SETS_BY_CLASS[CLASS_LETTERS.indexOf(letter)];
         for (int i = 0; i < LONGS_PER_SET; i++) {
             byteSets[set + i] |= members[i];
         }
     }
 
-    private static long[] setOfClass(int letter) {
+    private static long[] byteSetOfClass(int letter) {
         var members = new long[LONGS_PER_SET];
         for (int c = 0; c < 256; c++) {
             members[c >> 6] |= isOfClass(c, letter) ? 1L << c : 0;

@@ -23,49 +23,49 @@ public final class MathLibrary {
         var library = new MathLibrary(random);
         var fmod = new HostFunction(MathLibrary::fmod);
         return new LibraryTable(run, 28)
-                .add("abs", call -> call.push(Math.abs(call.number(1))))
-                .add("acos", of(Math::acos, LuaNumbers.NOT_A_NUMBER))
-                .add("asin", of(Math::asin, LuaNumbers.NOT_A_NUMBER))
+                .add("abs", call -> call.push(Math.abs(call.numberArgument(1))))
+                .add("acos", unaryFunction(Math::acos, LuaNumbers.POSITIVE_NAN))
+                .add("asin", unaryFunction(Math::asin, LuaNumbers.POSITIVE_NAN))
                 .add("atan2", MathLibrary::atan2)
-                .add("atan", of(Math::atan))
-                .add("ceil", of(Math::ceil))
-                .add("cosh", of(Math::cosh))
-                .add("cos", of(Math::cos))
-                .add("deg", of(x -> x / RADIANS_PER_DEGREE))
-                .add("exp", of(Math::exp))
-                .add("floor", of(Math::floor))
+                .add("atan", unaryFunction(Math::atan))
+                .add("ceil", unaryFunction(Math::ceil))
+                .add("cosh", unaryFunction(Math::cosh))
+                .add("cos", unaryFunction(Math::cos))
+                .add("deg", unaryFunction(x -> x / RADIANS_PER_DEGREE))
+                .add("exp", unaryFunction(Math::exp))
+                .add("floor", unaryFunction(Math::floor))
                 .add("fmod", fmod)
                 .add("frexp", MathLibrary::frexp)
                 .add("ldexp", MathLibrary::ldexp)
-                .add("log10", of(StrictMath::log10, LuaNumbers.NOT_A_NUMBER))
-                .add("log", of(Math::log))
+                .add("log10", unaryFunction(StrictMath::log10, LuaNumbers.POSITIVE_NAN))
+                .add("log", unaryFunction(Math::log))
                 .add("max", MathLibrary::max)
                 .add("min", MathLibrary::min)
                 .add("modf", MathLibrary::modf)
                 .add("pow", MathLibrary::pow)
-                .add("rad", of(x -> x * RADIANS_PER_DEGREE))
+                .add("rad", unaryFunction(x -> x * RADIANS_PER_DEGREE))
                 .add("random", library::random)
-                .add("randomseed", call -> random.seed(call.int32(1)))
-                .add("sinh", of(Math::sinh))
-                .add("sin", of(Math::sin))
-                .add("sqrt", of(Math::sqrt))
-                .add("tanh", of(StrictMath::tanh))
-                .add("tan", of(Math::tan))
+                .add("randomseed", call -> random.seed(call.int32Argument(1)))
+                .add("sinh", unaryFunction(Math::sinh))
+                .add("sin", unaryFunction(Math::sin))
+                .add("sqrt", unaryFunction(Math::sqrt))
+                .add("tanh", unaryFunction(StrictMath::tanh))
+                .add("tan", unaryFunction(Math::tan))
                 .add("pi", Double.valueOf(Math.PI))
                 .add("huge", Double.valueOf(Double.POSITIVE_INFINITY))
                 .add("mod", fmod)
                 .table();
     }
 
-    private static HostFunction.Body of(DoubleUnaryOperator operator) {
-        return of(operator, LuaNumbers.MINUS_NOT_A_NUMBER);
+    private static HostFunction.Body unaryFunction(DoubleUnaryOperator operator) {
+        return unaryFunction(operator, LuaNumbers.NEGATIVE_NAN);
     }
 
     /// @param undefinedResult the NaN that the C library returns for an argument outside the function's domain.
     ///     Its sign matters, because scripts can print it
-    private static HostFunction.Body of(DoubleUnaryOperator operator, double undefinedResult) {
+    private static HostFunction.Body unaryFunction(DoubleUnaryOperator operator, double undefinedResult) {
         return call -> {
-            double x = call.number(1);
+            double x = call.numberArgument(1);
             double result = operator.applyAsDouble(x);
             call.push(Double.isNaN(result) ? (Double.isNaN(x) ? x : undefinedResult) : result);
         };
@@ -82,7 +82,7 @@ public final class MathLibrary {
     private static double remainder(double x, double y) {
         double result = x % y;
         if (Double.isNaN(result)) {
-            return Double.isNaN(x) ? x : Double.isNaN(y) ? y : LuaNumbers.MINUS_NOT_A_NUMBER;
+            return Double.isNaN(x) ? x : Double.isNaN(y) ? y : LuaNumbers.NEGATIVE_NAN;
         }
         return result;
     }
@@ -93,12 +93,12 @@ public final class MathLibrary {
 
     /// Checks the second argument first, like the compiled C code.
     private static void applyBinary(HostCall call, DoubleBinaryOperator operator) {
-        double y = call.number(2);
-        call.push(operator.applyAsDouble(call.number(1), y));
+        double y = call.numberArgument(2);
+        call.push(operator.applyAsDouble(call.numberArgument(1), y));
     }
 
     private static void frexp(HostCall call) {
-        double x = call.number(1);
+        double x = call.numberArgument(1);
         if (x == 0 || !Double.isFinite(x)) {
             call.push(x);
             call.push(0.0);
@@ -113,30 +113,30 @@ public final class MathLibrary {
     }
 
     private static void ldexp(HostCall call) {
-        int exponent = call.int32(2);
-        call.push(Math.scalb(call.number(1), exponent));
+        int exponent = call.int32Argument(2);
+        call.push(Math.scalb(call.numberArgument(1), exponent));
     }
 
     private static void max(HostCall call) {
-        double max = call.number(1);
+        double max = call.numberArgument(1);
         for (int i = 2; i <= call.count(); i++) {
-            double x = call.number(i);
+            double x = call.numberArgument(i);
             max = x > max ? x : max;
         }
         call.push(max);
     }
 
     private static void min(HostCall call) {
-        double min = call.number(1);
+        double min = call.numberArgument(1);
         for (int i = 2; i <= call.count(); i++) {
-            double x = call.number(i);
+            double x = call.numberArgument(i);
             min = x < min ? x : min;
         }
         call.push(min);
     }
 
     private static void modf(HostCall call) {
-        double x = call.number(1);
+        double x = call.numberArgument(1);
         double whole = x < 0 ? Math.ceil(x) : Math.floor(x);
         call.push(whole);
         call.push(Double.isInfinite(x) ? Math.copySign(0.0, x) : Double.isNaN(x) ? x : Math.copySign(x - whole, x));
@@ -147,15 +147,15 @@ public final class MathLibrary {
         switch (call.count()) {
             case 0 -> call.push(fraction);
             case 1 -> {
-                int max = call.int32(1);
+                int max = call.int32Argument(1);
                 if (max < 1) {
                     throw call.argumentError(1, "interval is empty");
                 }
                 call.push(Math.floor(fraction * max) + 1);
             }
             case 2 -> {
-                int min = call.int32(1);
-                int max = call.int32(2);
+                int min = call.int32Argument(1);
+                int max = call.int32Argument(2);
                 if (min > max) {
                     throw call.argumentError(2, "interval is empty");
                 }

@@ -13,7 +13,7 @@ public final class MessagePackLibrary {
         return new LibraryTable(run, 0)
                 .add("pack", MessagePackLibrary::pack)
                 .add("unpack", call -> unpack(call, 0, 0, call.count()))
-                .add("unpack_one", call -> unpack(call, 1, call.integer(2, 0), 1))
+                .add("unpack_one", call -> unpack(call, 1, call.integerArgument(2, 0), 1))
                 .add("unpack_limit", MessagePackLibrary::unpackLimit)
                 .add("_NAME", LuaString.of("cmsgpack"))
                 .add("_VERSION", LuaString.of("lua-cmsgpack 0.4.0"))
@@ -37,8 +37,8 @@ public final class MessagePackLibrary {
     }
 
     private static void unpackLimit(HostCall call) {
-        long limit = call.integer(2);
-        unpack(call, limit, call.integer(3, 0), 1);
+        long limit = call.integerArgument(2);
+        unpack(call, limit, call.integerArgument(3, 0), 1);
     }
 
     /// Unpacks up to `limit` values, starting at `offset`. If both are 0, unpacks all values, and does not return the
@@ -46,7 +46,7 @@ public final class MessagePackLibrary {
     ///
     /// @param argumentCount number of arguments on the reference implementation's stack
     private static void unpack(HostCall call, long limit, long offset, int argumentCount) {
-        var packed = call.string(1);
+        var packed = call.stringArgument(1);
         int length = packed.length();
         if (offset < 0 || limit < 0) {
             throw call.error(
@@ -62,7 +62,7 @@ public final class MessagePackLibrary {
             reader.pushNextValue();
         }
         if (!unpacksAll) {
-            call.pushFirst(reader.hasMore() ? (double) reader.position() : -1.0);
+            call.prependResult(reader.hasMore() ? (double) reader.position() : -1.0);
         }
     }
 }

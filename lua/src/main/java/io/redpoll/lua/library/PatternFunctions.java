@@ -48,11 +48,11 @@ final class PatternFunctions {
     }
 
     private void search(HostCall call, boolean isFind) {
-        var subject = call.string(1);
-        var source = call.string(2);
-        long position = StringLibrary.absolutePosition(call.integer(3, 1), subject.length()) - 1;
+        var subject = call.stringArgument(1);
+        var source = call.stringArgument(2);
+        long position = StringLibrary.absolutePosition(call.integerArgument(3, 1), subject.length()) - 1;
         int start = (int) Math.clamp(position, 0L, subject.length());
-        if (isFind && (LuaValues.isTrue(call.at(4)) || LuaPattern.isPlain(source.bytes()))) {
+        if (isFind && (LuaValues.isTrue(call.at(4)) || LuaPattern.hasNoSpecialCharacters(source.bytes()))) {
             findPlain(call, subject, source, start);
             return;
         }
@@ -107,8 +107,8 @@ final class PatternFunctions {
     }
 
     void gmatch(HostCall call) {
-        var subject = call.string(1);
-        var source = call.string(2);
+        var subject = call.stringArgument(1);
+        var source = call.stringArgument(2);
         var pattern = parsePattern(call, source, false);
         var matches = new Matches(subject, pattern);
         var iterator = new HostFunction(matches::next, subject, source, new KeptBytes(pattern.memoryBytes()));
@@ -141,10 +141,10 @@ final class PatternFunctions {
     }
 
     void gsub(HostCall call) {
-        var subject = call.string(1);
-        var source = call.string(2);
+        var subject = call.stringArgument(1);
+        var source = call.stringArgument(2);
         var replacementValue = call.at(3);
-        int countMax = call.int32(4, subject.length() + 1);
+        int countMax = call.int32Argument(4, subject.length() + 1);
         if (!(replacementValue instanceof Double
                 || replacementValue instanceof LuaString
                 || replacementValue instanceof LuaFunction
@@ -166,7 +166,7 @@ final class PatternFunctions {
         private final @Nullable Object replacementValue;
         /// The given string or number, null for a table or a function.
         private final @Nullable LuaString template;
-        private final boolean isPlain;
+        private final boolean isTemplateLiteral;
         private final PatternMatch match;
         final ByteText result;
 
@@ -176,7 +176,7 @@ final class PatternFunctions {
             this.isAnchored = pattern.isAnchored;
             this.replacementValue = replacementValue;
             this.template = call.run().asString(replacementValue);
-            this.isPlain = template != null && hasNoEscapes(template.bytes());
+            this.isTemplateLiteral = template != null && hasNoEscapes(template.bytes());
             this.match = new PatternMatch(call, subject, pattern);
             this.result = new ByteText(call.run(), subject.length() + 16L);
         }
@@ -216,17 +216,17 @@ final class PatternFunctions {
 
         private void add(int start, int end) {
             if (template == null) {
-                addComputed(start, end);
-            } else if (isPlain) {
+                appendComputedReplacement(start, end);
+            } else if (isTemplateLiteral) {
                 result.add(template);
             } else {
-                addExpanded(template.bytes(), start, end);
+                appendExpandedTemplate(template.bytes(), start, end);
             }
         }
 
         /// Adds the template with its `%0` to `%9` replaced. A percent sign at the end of the template adds a zero
         /// byte.
-        private void addExpanded(byte[] template, int start, int end) {
+        private void appendExpandedTemplate(byte[] template, int start, int end) {
             call.run().checkpoint();
             int at = 0;
             while (at < template.length) {
@@ -242,15 +242,15 @@ final class PatternFunctions {
                 } else if (escaped == '0') {
                     result.add(subject, start, end);
                 } else {
-                    addValue(match.captureValue(escaped - '1', start, end));
+                    appendValue(match.captureValue(escaped - '1', start, end));
                 }
             }
         }
 
-        private void addComputed(int start, int end) {
+        private void appendComputedReplacement(int start, int end) {
             var value = computeReplacement(start, end);
             if (LuaValues.isTrue(value)) {
-                addValue(value);
+                appendValue(value);
             } else {
                 result.add(subject, start, end);
             }
@@ -262,7 +262,7 @@ final class PatternFunctions {
                     : LuaCalls.callBack(call, replacementValue, match.captures(start, end));
         }
 
-        private void addValue(@Nullable Object value) {
+        private void appendValue(@Nullable Object value) {
             var string = call.run().asString(value);
             if (string == null) {
                 throw call.error("invalid replacement value (a " + LuaValues.typeName(value) + ")");

@@ -14,7 +14,7 @@ final class PatternMatch {
     private static final int UNFINISHED_CAPTURE = -1;
     private static final int POSITION_CAPTURE = -2;
     private static final int STEPS_BETWEEN_CHECKPOINTS = 4096;
-    private static final int BYTES_COMPARED_IN_A_STEP = 16;
+    private static final int BYTES_COMPARED_PER_STEP = 16;
 
     private final HostCall call;
     private final byte[] subject;
@@ -84,17 +84,17 @@ final class PatternMatch {
                     return openCapture(at, item + 1, POSITION_CAPTURE);
                 }
                 case LuaPattern.CLOSE_CAPTURE -> {
-                    return close(at, item + 1);
+                    return closeCapture(at, item + 1);
                 }
-                case LuaPattern.BALANCE -> at = matchBalanced(at, itemOperands[item]);
+                case LuaPattern.BALANCED_MATCH -> at = matchBalanced(at, itemOperands[item]);
                 case LuaPattern.FRONTIER -> at = isFrontier(at, itemOperands[item]) ? at : NO_MATCH;
                 case LuaPattern.BACK_REFERENCE -> at = matchBackReference(at, itemOperands[item] - '1');
                 case LuaPattern.MALFORMED -> throw call.error(pattern.errorText);
                 default -> {
                     switch (quantifiers[item]) {
-                        case 0 -> at = matches(at, item) ? at + 1 : NO_MATCH;
+                        case 0 -> at = matchesByteAt(at, item) ? at + 1 : NO_MATCH;
                         case '?' -> {
-                            int found = matches(at, item) ? matchFrom(at + 1, item + 1) : NO_MATCH;
+                            int found = matchesByteAt(at, item) ? matchFrom(at + 1, item + 1) : NO_MATCH;
                             if (found != NO_MATCH) {
                                 return found;
                             }
@@ -103,7 +103,7 @@ final class PatternMatch {
                             return matchGreedy(at, item);
                         }
                         case '+' -> {
-                            return matches(at, item) ? matchGreedy(at + 1, item) : NO_MATCH;
+                            return matchesByteAt(at, item) ? matchGreedy(at + 1, item) : NO_MATCH;
                         }
                         default -> {
                             return matchLazy(at, item);
@@ -118,7 +118,7 @@ final class PatternMatch {
         }
     }
 
-    private boolean matches(int at, int item) {
+    private boolean matchesByteAt(int at, int item) {
         if (at >= subject.length) {
             return false;
         }
@@ -136,7 +136,7 @@ final class PatternMatch {
 
     private int matchGreedy(int from, int item) {
         int at = from;
-        while (matches(at, item)) {
+        while (matchesByteAt(at, item)) {
             countStep();
             at++;
         }
@@ -155,7 +155,7 @@ final class PatternMatch {
             if (found != NO_MATCH) {
                 return found;
             }
-            if (!matches(at, item)) {
+            if (!matchesByteAt(at, item)) {
                 return NO_MATCH;
             }
         }
@@ -202,7 +202,7 @@ final class PatternMatch {
         return found;
     }
 
-    private int close(int at, int nextItem) {
+    private int closeCapture(int at, int nextItem) {
         int capture = captureCount - 1;
         while (capture >= 0 && captureLengths[capture] != UNFINISHED_CAPTURE) {
             capture--;
@@ -227,12 +227,12 @@ final class PatternMatch {
         if (length < 0 || length > subject.length - at) {
             return NO_MATCH;
         }
-        stepsUntilCheckpoint -= length / BYTES_COMPARED_IN_A_STEP;
+        stepsUntilCheckpoint -= length / BYTES_COMPARED_PER_STEP;
         return Arrays.equals(subject, start, start + length, subject, at, at + length) ? at + length : NO_MATCH;
     }
 
     /// Number of values of the last match: its captures or, if there are none, the match itself.
-    int valueCount() {
+    int resultCount() {
         return captureCount == 0 ? 1 : captureCount;
     }
 
@@ -272,7 +272,7 @@ final class PatternMatch {
     /// The captures of the last match, or the match itself if there are none.
     @Nullable
     Object[] captures(int start, int end) {
-        var captures = new @Nullable Object[valueCount()];
+        var captures = new @Nullable Object[resultCount()];
         for (int i = 0; i < captures.length; i++) {
             captures[i] = captureValue(i, start, end);
             call.push(captures[i]); // so that its memory counts

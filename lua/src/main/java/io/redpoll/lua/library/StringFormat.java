@@ -11,7 +11,7 @@ final class StringFormat {
     private StringFormat() {}
 
     static void format(HostCall call) {
-        byte[] format = call.string(1).bytes();
+        byte[] format = call.stringArgument(1).bytes();
         var text = new ByteText(call.run());
         int argument = 1;
         int at = 0;
@@ -43,14 +43,14 @@ final class StringFormat {
 
     private static void write(HostCall call, ByteText text, FormatDirective directive, int argument) {
         switch (directive.conversionLetter()) {
-            case 'c' -> directive.writeCharacter(text, toInt(call.number(argument)) & 0xff);
-            case 'd', 'i' -> directive.writeSigned(text, HostCall.toInteger(call.number(argument)));
-            case 'o', 'u', 'x', 'X' -> directive.writeUnsigned(text, toUnsigned(call.number(argument)));
+            case 'c' -> directive.writeCharacter(text, toInt(call.numberArgument(argument)) & 0xff);
+            case 'd', 'i' -> directive.writeSigned(text, HostCall.toInteger(call.numberArgument(argument)));
+            case 'o', 'u', 'x', 'X' -> directive.writeUnsigned(text, toUnsigned(call.numberArgument(argument)));
             case 'e', 'E', 'f', 'g', 'G' ->
-                directive.writeFloat(text, call.run().withRepeatableNanSign(call.number(argument)));
-            case 'q' -> writeQuoted(text, call.string(argument));
+                directive.writeFloat(text, call.run().withRepeatableNanSign(call.numberArgument(argument)));
+            case 'q' -> writeQuoted(text, call.stringArgument(argument));
             case 's' -> {
-                var string = call.string(argument);
+                var string = call.stringArgument(argument);
                 if (directive.hasPrecision() || string.length() < UNPADDED_LENGTH_MIN) {
                     directive.writeString(text, string.bytes());
                 } else {

@@ -25,13 +25,13 @@ public final class StringLibrary {
                 .add("gfind", gmatch)
                 .add("gmatch", gmatch)
                 .add("gsub", patterns::gsub)
-                .add("len", call -> call.push((double) call.string(1).length()))
-                .add("lower", call -> shiftByteRange(call, 'A', 'Z', ' '))
+                .add("len", call -> call.push((double) call.stringArgument(1).length()))
+                .add("lower", call -> convertCase(call, 'A', 'Z', ' '))
                 .add("match", patterns::match)
                 .add("rep", StringLibrary::rep)
                 .add("reverse", StringLibrary::reverse)
                 .add("sub", StringLibrary::sub)
-                .add("upper", call -> shiftByteRange(call, 'a', 'z', -' '))
+                .add("upper", call -> convertCase(call, 'a', 'z', -' '))
                 .table();
         run.setStringMetatable(createMetatable(run, table));
         return table;
@@ -48,10 +48,10 @@ public final class StringLibrary {
     }
 
     private static void toByteValues(HostCall call) {
-        var string = call.string(1);
+        var string = call.stringArgument(1);
         long length = string.length();
-        long first = absolutePosition(call.integer(2, 1), length);
-        long last = Math.min(absolutePosition(call.integer(3, first), length), length);
+        long first = absolutePosition(call.integerArgument(2, 1), length);
+        long last = Math.min(absolutePosition(call.integerArgument(3, first), length), length);
         first = Math.max(first, 1);
         if (first > last) {
             return;
@@ -67,7 +67,7 @@ public final class StringLibrary {
     private static void fromByteValues(HostCall call) {
         var text = new ByteText(call.run(), call.count());
         for (int i = 1; i <= call.count(); i++) {
-            int c = call.int32(i);
+            int c = call.int32Argument(i);
             if ((c & 0xff) != c) {
                 throw call.argumentError(i, "invalid value");
             }
@@ -79,14 +79,14 @@ public final class StringLibrary {
     /// Returns only the signature of compiled programs, because there is no bytecode to dump. Like Redis, this engine
     /// does not load any.
     private static void dump(HostCall call) {
-        if (call.function(1) instanceof HostFunction) {
+        if (call.functionArgument(1) instanceof HostFunction) {
             throw call.error("unable to dump given function");
         }
         call.push(call.run().newString("\033Lua"));
     }
 
-    private static void shiftByteRange(HostCall call, int from, int to, int shift) {
-        byte[] source = call.string(1).bytes();
+    private static void convertCase(HostCall call, int from, int to, int shift) {
+        byte[] source = call.stringArgument(1).bytes();
         var text = new ByteText(call.run(), source.length);
         for (byte c : source) {
             text.add(c >= from && c <= to ? c + shift : c);
@@ -95,8 +95,8 @@ public final class StringLibrary {
     }
 
     private static void rep(HostCall call) {
-        var string = call.string(1);
-        int count = call.int32(2);
+        var string = call.stringArgument(1);
+        int count = call.int32Argument(2);
         if (count <= 0 || string.length() == 0) {
             call.push(LuaString.EMPTY);
             return;
@@ -112,7 +112,7 @@ public final class StringLibrary {
     }
 
     private static void reverse(HostCall call) {
-        byte[] source = call.string(1).bytes();
+        byte[] source = call.stringArgument(1).bytes();
         var text = new ByteText(call.run(), source.length);
         for (int i = source.length - 1; i >= 0; i--) {
             text.add(source[i]);
@@ -121,10 +121,10 @@ public final class StringLibrary {
     }
 
     private static void sub(HostCall call) {
-        var string = call.string(1);
+        var string = call.stringArgument(1);
         long length = string.length();
-        long first = Math.max(absolutePosition(call.integer(2), length), 1);
-        long last = Math.min(absolutePosition(call.integer(3, -1), length), length);
+        long first = Math.max(absolutePosition(call.integerArgument(2), length), 1);
+        long last = Math.min(absolutePosition(call.integerArgument(3, -1), length), length);
         if (first > last) {
             call.push(LuaString.EMPTY);
             return;

@@ -19,14 +19,14 @@ public final class StructLibrary {
     }
 
     private static void pack(HostCall call) {
-        var format = new StructFormat(call, call.string(1).bytes());
+        var format = new StructFormat(call, call.stringArgument(1).bytes());
         var text = new ByteText(call.run());
         int argument = 2;
         long total = 0;
         while (format.nextOption()) {
             int size = format.optionBytes();
             int padding = format.paddingBytes(total);
-            text.fill(0, padding);
+            text.addRepeated(0, padding);
             switch (format.option()) {
                 case 'b', 'B', 'h', 'H', 'l', 'L', 'T', 'i', 'I' ->
                     text.addInteger(toInteger(numberArgument(call, argument++)), size, format.isBigEndian());
@@ -41,7 +41,7 @@ public final class StructLibrary {
                 }
                 case 'c', 's' -> {
                     requireArgument(call, argument, "string");
-                    var string = call.string(argument++);
+                    var string = call.stringArgument(argument++);
                     size = size == 0 ? string.length() : size;
                     if (string.length() < size) {
                         throw call.argumentError(argument, "string too short");
@@ -61,7 +61,7 @@ public final class StructLibrary {
 
     private static double numberArgument(HostCall call, int argument) {
         requireArgument(call, argument, "number");
-        return call.number(argument);
+        return call.numberArgument(argument);
     }
 
     /// Raises the C library's error for a missing argument, which says that nil was given.
@@ -76,9 +76,9 @@ public final class StructLibrary {
     }
 
     private static void unpack(HostCall call) {
-        var format = new StructFormat(call, call.string(1).bytes());
-        var data = call.string(2);
-        long position = call.integer(3, 1);
+        var format = new StructFormat(call, call.stringArgument(1).bytes());
+        var data = call.stringArgument(2);
+        long position = call.integerArgument(3, 1);
         if (position == 0) {
             throw call.argumentError(3, "offset must be 1 or greater");
         }
@@ -89,7 +89,7 @@ public final class StructLibrary {
             if (!call.tryReserveResults(2)) {
                 throw call.error("stack overflow (too many results)");
             }
-            position += readOption(call, format, data, (int) position);
+            position += unpackOption(call, format, data, (int) position);
         }
         call.push((double) (position + 1));
     }
@@ -102,7 +102,7 @@ public final class StructLibrary {
     }
 
     /// Pushes the value of an option and returns its size in bytes.
-    private static int readOption(HostCall call, StructFormat format, LuaString data, int at) {
+    private static int unpackOption(HostCall call, StructFormat format, LuaString data, int at) {
         int size = format.optionBytes();
         byte[] bytes = data.bytes();
         switch (format.option()) {
@@ -120,7 +120,7 @@ public final class StructLibrary {
                 pushText(call, bytes, at, at + size);
             }
             case 's' -> {
-                int end = endOfText(call, bytes, at);
+                int end = indexOfZeroTerminator(call, bytes, at);
                 pushText(call, bytes, at, end);
                 size = end + 1 - at;
             }
@@ -141,7 +141,7 @@ public final class StructLibrary {
         return (int) size;
     }
 
-    private static int endOfText(HostCall call, byte[] bytes, int from) {
+    private static int indexOfZeroTerminator(HostCall call, byte[] bytes, int from) {
         for (int i = from; i < bytes.length; i++) {
             if (bytes[i] == 0) {
                 return i;
@@ -171,7 +171,7 @@ public final class StructLibrary {
     }
 
     private static void size(HostCall call) {
-        var format = new StructFormat(call, call.string(1).bytes());
+        var format = new StructFormat(call, call.stringArgument(1).bytes());
         long position = 0;
         while (format.nextOption()) {
             position += format.paddingBytes(position);

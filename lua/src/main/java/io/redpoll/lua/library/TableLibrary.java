@@ -28,10 +28,10 @@ public final class TableLibrary {
     }
 
     private static void concat(HostCall call) {
-        var separator = call.string(2, LuaString.EMPTY);
+        var separator = call.stringArgument(2, LuaString.EMPTY);
         var table = call.table(1);
-        int first = call.int32(3, 1);
-        int last = call.at(4) == null ? table.length() : call.int32(4);
+        int first = call.int32Argument(3, 1);
+        int last = call.at(4) == null ? table.length() : call.int32Argument(4);
         var text = new ByteText(call.run());
         for (int i = first; i < last; i++) {
             call.run().checkpoint();
@@ -55,7 +55,7 @@ public final class TableLibrary {
 
     private static void foreach(HostCall call) {
         var table = call.table(1);
-        var function = call.function(2);
+        var function = call.functionArgument(2);
         for (int slot = table.nextSlot(-1); slot >= 0; ) {
             var key = table.keyAt(slot);
             call.push(key); // so that its memory counts if the function removes it
@@ -76,7 +76,7 @@ public final class TableLibrary {
     private static void foreachi(HostCall call) {
         var table = call.table(1);
         int count = table.length();
-        var function = call.function(2);
+        var function = call.functionArgument(2);
         for (int i = 1; i <= count; i++) {
             var result = LuaCalls.callBack(call, function, Double.valueOf(i), table.get(i));
             if (result != null) {
@@ -104,7 +104,7 @@ public final class TableLibrary {
         switch (call.count()) {
             case 2 -> table.put(call.run(), end, call.at(2));
             case 3 -> {
-                int position = call.int32(2);
+                int position = call.int32Argument(2);
                 for (int i = Math.max(end, position); i > position; i--) {
                     call.run().checkpoint();
                     table.put(call.run(), i, table.get(i - 1));
@@ -118,7 +118,7 @@ public final class TableLibrary {
     private static void remove(HostCall call) {
         var table = call.table(1);
         int end = table.length();
-        int position = call.int32(2, end);
+        int position = call.int32Argument(2, end);
         if (position < 1 || position > end) {
             return;
         }

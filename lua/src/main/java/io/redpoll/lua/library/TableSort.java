@@ -24,14 +24,14 @@ final class TableSort {
     static void sort(HostCall call) {
         var table = call.table(1);
         int count = table.length();
-        var comparator = call.at(2) == null ? null : call.function(2);
+        var comparator = call.at(2) == null ? null : call.functionArgument(2);
         new TableSort(call, table, comparator).sort(1, count);
     }
 
     private boolean isLess(@Nullable Object a, @Nullable Object b) {
         call.run().checkpoint();
         if (comparator != null) {
-            return isLessByScript(a, b);
+            return isLessByComparator(a, b);
         }
         if (a instanceof Double x && b instanceof Double y) {
             return x < y;
@@ -39,11 +39,11 @@ final class TableSort {
         if (a instanceof LuaString x && b instanceof LuaString y) {
             return x.compareTo(y) < 0;
         }
-        return isLessByScript(a, b);
+        return isLessByComparator(a, b);
     }
 
     /// Keeps both values on the stack, so that their memory counts even if the script removes them from the table.
-    private boolean isLessByScript(@Nullable Object a, @Nullable Object b) {
+    private boolean isLessByComparator(@Nullable Object a, @Nullable Object b) {
         call.push(a);
         call.push(b);
         boolean isLess = comparator == null
@@ -67,7 +67,7 @@ final class TableSort {
                 return;
             }
             int middle = (low + high) >>> 1;
-            orderMiddle(low, middle, high);
+            orderMedianOfThree(low, middle, high);
             if (high - low == 2) {
                 return;
             }
@@ -91,7 +91,7 @@ final class TableSort {
         }
     }
 
-    private void orderMiddle(int low, int middle, int high) {
+    private void orderMedianOfThree(int low, int middle, int high) {
         var pivot = table.get(middle);
         var other = table.get(low); // one variable for both ends, so that it keeps no uncounted value alive
         if (isLess(pivot, other)) {

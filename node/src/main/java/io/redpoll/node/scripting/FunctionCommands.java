@@ -194,7 +194,7 @@ public final class FunctionCommands implements Family {
                     return;
                 }
                 try {
-                    long allocatedBytes = run.allocatedBytes() + ScriptArguments.heapBytes(call);
+                    long allocatedBytes = run.totalAllocatedBytes() + ScriptArguments.heapBytes(call);
                     if (library.memory().recordCall(allocatedBytes, functions.unmeasuredBytesMax())) {
                         functions.enforceMemoryLimit();
                     }

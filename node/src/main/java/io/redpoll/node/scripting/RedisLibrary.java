@@ -216,7 +216,7 @@ final class RedisLibrary {
         if (call.count() != 1) {
             throw luaError(call, "redis.setresp() requires one argument.");
         }
-        double version = call.number(1);
+        double version = call.numberArgument(1);
         if (version != 2 && version != 3) {
             throw luaError(call, "RESP version must be 2 or 3.");
         }
@@ -227,7 +227,7 @@ final class RedisLibrary {
         if (call.count() != 1) {
             throw luaError(call, "redis.set_repl() requires one argument.");
         }
-        double flags = call.number(1);
+        double flags = call.numberArgument(1);
         if (flags != (int) flags || ((int) flags & ~REPL_ALL) != 0) {
             throw luaError(
                     call, "Invalid replication flags. Please use REPL_AOF, REPL_REPLICA, REPL_ALL or REPL_NONE.");

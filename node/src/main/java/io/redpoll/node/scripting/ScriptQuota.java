@@ -54,7 +54,7 @@ final class ScriptQuota implements MemoryQuota {
             return AcceptedCodeQuota.compile(source, name);
         }
         var quota = new ScriptQuota();
-        long expectedBytes = LuaCode.bytesToCompile(source);
+        long expectedBytes = LuaCode.heapBytesForCompiling(source);
         quota.requireRoom(expectedBytes, expectedBytes);
         try {
             return LuaCode.compile(source, name, (bytes, newBytes) -> {
