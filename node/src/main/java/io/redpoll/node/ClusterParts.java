@@ -121,7 +121,7 @@ final class ClusterParts implements AutoCloseable {
                 ExternalAccessConfig::of,
                 next -> controlLink.updateAnnouncement(self -> NodeAnnouncement.withClientAddress(self, next)));
         config.subscribe(
-                ClusterConfig::announcedTimeoutMs,
+                ClusterConfig::announcedNodeTimeoutMs,
                 next -> controlLink.updateAnnouncement(
                         self -> self.toBuilder().setNodeTimeoutMs(next).build()));
         config.subscribe(

@@ -72,7 +72,7 @@ final class InfoParts {
                         helloInfo,
                         () -> server.get().port(),
                         () -> server.get().listenerInfoLines(),
-                        ProcessConfig.of(config).supervised(),
+                        ProcessConfig.of(config).supervisionMode(),
                         config.file()),
                 new ClientsSection(
                         clients.sessions, clients.limits, observers.keyWaits, observers.keyspaceObservers.watches()),

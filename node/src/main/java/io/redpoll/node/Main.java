@@ -62,7 +62,7 @@ public final class Main {
             }
             var input = ConfigLines.readsStdin(words) ? System.in.readAllBytes() : new byte[0];
             var config = NodeDirectives.read(words, new String(input, StandardCharsets.UTF_8), System.getenv());
-            var systemd = ServiceManager.of(ProcessConfig.of(config).supervised());
+            var systemd = ServiceManager.of(ProcessConfig.of(config).supervisionMode());
             if (!ProcessConfig.of(config).isDaemon() || systemd.isNotifyingSystemd()) {
                 run(config, systemd);
             } else if (Daemon.isBackgroundProcess()) {
@@ -72,7 +72,7 @@ public final class Main {
                 System.exit(Daemon.startInBackground(input));
             }
         } catch (ConfigFileException e) {
-            exitWithError(e.report());
+            exitWithError(e.fullReport());
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "The node does not start: {0}", e.getMessage());
             exitWithError(String.valueOf(e.getMessage()));
@@ -89,7 +89,7 @@ public final class Main {
 
     private static void run(Config config, ServiceManager systemd) throws IOException {
         var settings = ProcessConfig.of(config);
-        var role = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.BEFORE_START);
+        var role = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.ROLE_STARTING);
         Supplier<Character> roleNow = () -> role.get().get();
         RedisLogFormatter.install(
                 newLogFormatter(roleNow, settings), settings.logLevel().lowestJavaLevel(), settings.logFile());
@@ -98,13 +98,13 @@ public final class Main {
             RedisLogFormatter.replaceFormatter(newLogFormatter(roleNow, next));
         });
         logStart(config);
-        char first = isReplica(config) ? RedisLogFormatter.REPLICA : RedisLogFormatter.MASTER;
+        char first = isReplica(config) ? RedisLogFormatter.ROLE_REPLICA : RedisLogFormatter.ROLE_MASTER;
         role.set(() -> first);
-        if (ServiceManager.isSupervisorMissing(settings.supervised())) {
+        if (ServiceManager.isSupervisorMissing(settings.supervisionMode())) {
             LOG.log(
                     Level.WARNING,
                     "supervised {0} has no effect: systemd has not started this process",
-                    settings.supervised());
+                    settings.supervisionMode());
         }
         for (var name : config.ignoredDirectives()) {
             LOG.log(Level.WARNING, "The directive {0} has no effect here", name);
@@ -129,7 +129,8 @@ public final class Main {
         node.start();
         role.set(node::role);
         // The temporary result of a read looks like data, and must not raise its own limit.
-        acceptsAllData.set(() -> node.role() == RedisLogFormatter.REPLICA && !CommandMemory.isAnyLargeResultHeld());
+        acceptsAllData.set(
+                () -> node.role() == RedisLogFormatter.ROLE_REPLICA && !CommandMemory.isAnyLargeResultHeld());
         systemd.reportReady("Ready to accept connections");
     }
 

@@ -45,9 +45,9 @@ final class MonitoringParts implements AutoCloseable {
             return false;
         }
         SslContext https = null;
-        if (metricsConfig.isEncrypted()) {
-            https = HttpsContext.of(config.subscribe(TlsDirectives::of, TlsDirectives::checkHttps));
-            config.addRewriteCheck(next -> TlsDirectives.checkHttps(TlsDirectives.of(next)));
+        if (metricsConfig.usesTls()) {
+            https = HttpsContext.of(config.subscribe(TlsDirectives::of, TlsDirectives::requireValidForMetricsPort));
+            config.addRewriteCheck(next -> TlsDirectives.requireValidForMetricsPort(TlsDirectives.of(next)));
         }
         var metrics = new MetricsPage();
         metrics.addCollector(new InfoMetrics(this::infoLines));

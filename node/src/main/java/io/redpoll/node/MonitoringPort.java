@@ -20,7 +20,7 @@ final class MonitoringPort implements AutoCloseable {
     MonitoringPort(MetricsConfig config, @Nullable SslContext tls, NodeHealth health, MetricsPage metrics)
             throws IOException {
         this.metrics = metrics;
-        http = new HttpPort(HttpListener.bindAddress(config.bind(), config.port()), tls);
+        http = new HttpPort(HttpListener.bindAddress(config.bindAddress(), config.port()), tls);
         http.addHealthCheck("/health/live", "alive", health::reasonsNotAlive);
         http.addHealthCheck("/health/ready", "ready", health::reasonsNotReady);
         http.addHealthCheck("/health/master", "master", health::reasonsNotMaster);

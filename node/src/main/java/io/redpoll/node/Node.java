@@ -200,10 +200,11 @@ public final class Node implements AutoCloseable {
         shardMember.prepareInitialRole();
         server.listen(serverConfig);
         config.addRewriteCheck(next -> server.requireKnownBindings(ServerConfig.of(next), serverConfig));
-        config.addRewriteCheck(next -> TlsDirectives.checkNextStart(next, peers.tls));
+        config.addRewriteCheck(next -> TlsDirectives.requireValidAfterRestart(next, peers.tls));
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);
-            server.listenExternal(serverConfig.bind(), external.port(), external.tlsPort(), serverConfig.tcpBacklog());
+            server.listenExternal(
+                    serverConfig.bindAddresses(), external.port(), external.tlsPort(), serverConfig.tcpBacklog());
         }
         config.subscribe(ServerConfig::of, this::move);
         if (monitoring.listen()) {
@@ -284,7 +285,7 @@ public final class Node implements AutoCloseable {
 
     /// M for a master, S for a replica, as in log lines.
     public char role() {
-        return shardMember.isMaster() ? RedisLogFormatter.MASTER : RedisLogFormatter.REPLICA;
+        return shardMember.isMaster() ? RedisLogFormatter.ROLE_MASTER : RedisLogFormatter.ROLE_REPLICA;
     }
 
     /// What the node is doing while it starts or shuts down; empty while it serves.

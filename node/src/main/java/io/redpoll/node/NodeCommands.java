@@ -91,7 +91,7 @@ final class NodeCommands {
                 new UpgradeCommands(peers.server, acl.peerRights),
                 new SelectCommands(keyspace, state),
                 new ClientCommands(
-                        clients.sessions, users, keyspace.databaseCount(), storage.keyspaceConfig::isImporting),
+                        clients.sessions, users, keyspace.databaseCount(), storage.keyspaceConfig::isImportMode),
                 new AclCommands(users, clients.accounts.aclLog(), acl.userChanges, core.commands()),
                 new ClientPauseCommands(dispatch.pauses, MonotonicClock.SYSTEM, core.timer()),
                 new ModuleCommands(),
@@ -114,7 +114,7 @@ final class NodeCommands {
                 new MigrateCommands(replication.migrator, state::masterGeneration)));
         families.addAll(replication.member.createCommands(
                 core.commands(),
-                master -> ReplicationConfig.recordMaster(config, () -> master),
+                master -> ReplicationConfig.storeCurrentMaster(config, () -> master),
                 cluster == null ? null : cluster.controlLink(),
                 cluster == null ? otherKeys -> null : cluster::deleteOldCopies));
         families.addAll(persistence.createCommandFamilies());

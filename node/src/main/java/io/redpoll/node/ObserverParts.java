@@ -26,10 +26,10 @@ final class ObserverParts {
                 storage.keyspaceConfig::maxmemoryBytes);
         pubSubConfig.set(core.config().subscribe(PubSubConfig::of, next -> {
             pubSubConfig.set(next);
-            notifications.setEnabledClasses(next.events());
+            notifications.setEnabledClasses(next.keyspaceEvents());
             tracking.evictToLimit();
         }));
-        notifications.setEnabledClasses(pubSubConfig.get().events());
+        notifications.setEnabledClasses(pubSubConfig.get().keyspaceEvents());
         keyWaits = new KeyWaits(core.state());
         keyspaceObservers = new KeyspaceObservers(
                 core.keyspace(), core.counters(), tracking, notifications, keyWaits, moreObservers);

@@ -31,7 +31,7 @@ final class PeriodicParts implements AutoCloseable {
             AclParts acl) {
         var member = replication.member;
         var control = cluster == null ? null : cluster.controlLink();
-        LongSupplier operations = () -> core.counters().sumOverLoops(loop -> loop.commandsRun)
+        LongSupplier operations = () -> core.counters().sumOverLoops(loop -> loop.processedCommands)
                 + core.keyspace().changes();
         blockingTasks = new PeriodicTasks(blockingTimer, operations);
         blockingTasks.add(persistence.rewriter()::requestIfDue);

@@ -74,7 +74,8 @@ final class ReplicationParts {
                 storage.random,
                 peers.sentinels,
                 () -> core.state().slotMap().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
-        member.onRoleSaved(master -> Thread.startVirtualThread(() -> ReplicationConfig.recordMaster(config, master)));
+        member.onRoleSaved(
+                master -> Thread.startVirtualThread(() -> ReplicationConfig.storeCurrentMaster(config, master)));
         config.addAfterRewriteTask(_ -> member.onConfigRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
         member.setLeaseRequired(
                 config.subscribe(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::setLeaseRequired));

@@ -124,7 +124,7 @@ public final class TestServers {
         try {
             return NodeDirectives.read(all);
         } catch (ConfigFileException e) {
-            throw new IllegalArgumentException(e.report(), e);
+            throw new IllegalArgumentException(e.fullReport(), e);
         }
     }
 

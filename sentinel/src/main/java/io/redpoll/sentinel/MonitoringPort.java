@@ -26,7 +26,7 @@ final class MonitoringPort implements AutoCloseable {
     /// Starts to listen.
     MonitoringPort(MetricsConfig config, LoopWatch loopWatch) throws IOException {
         this.loopWatch = loopWatch;
-        httpPort = new HttpPort(HttpListener.bindAddress(config.bind(), config.port()), null);
+        httpPort = new HttpPort(HttpListener.bindAddress(config.bindAddress(), config.port()), null);
         httpPort.addHealthCheck(
                 "/health/live",
                 "alive",

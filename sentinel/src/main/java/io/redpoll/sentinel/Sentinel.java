@@ -248,7 +248,7 @@ public final class Sentinel implements AutoCloseable {
         var file = new SentinelFile();
         try {
             var config = file.read(ConfigSources.read(List.of(arguments), "", System.getenv()));
-            var systemd = ServiceManager.of(config.process().supervised());
+            var systemd = ServiceManager.of(config.process().supervisionMode());
             if (config.process().isDaemon() && !systemd.isNotifyingSystemd() && !Daemon.isBackgroundProcess()) {
                 System.exit(Daemon.startInBackground(new byte[0]));
             }
@@ -256,7 +256,7 @@ public final class Sentinel implements AutoCloseable {
             LOCKED_DIRECTORY.set(data);
             run(config.withDirectory(data.path()), file.ignoredDirectives(), systemd);
         } catch (ConfigFileException wrong) {
-            System.err.println(wrong.report());
+            System.err.println(wrong.fullReport());
             System.exit(EXIT_FAILURE);
         } catch (InterruptedException ended) {
             System.exit(EXIT_FAILURE);
@@ -277,8 +277,8 @@ public final class Sentinel implements AutoCloseable {
         if (!ignoredDirectives.isEmpty()) {
             log.notice("Directives without effect: " + String.join(", ", ignoredDirectives));
         }
-        if (ServiceManager.isSupervisorMissing(config.process().supervised())) {
-            log.warning("supervised " + config.process().supervised()
+        if (ServiceManager.isSupervisorMissing(config.process().supervisionMode())) {
+            log.warning("supervised " + config.process().supervisionMode()
                     + " has no effect: systemd has not started this process");
         }
         var loops = new LoopWatch(MonotonicClock.SYSTEM);

@@ -209,7 +209,7 @@ class BrokenRulesTest {
                 }
                 return sent.toBuilder()
                         .setPosition(Position.newBuilder()
-                                .setEpoch(history.before(end).epoch())
+                                .setEpoch(history.truncatedAt(end).epoch())
                                 .setOffset(end))
                         .build();
             }

@@ -100,7 +100,7 @@ final class Machine implements MonotonicClock {
                 strict.durability(),
                 strict.readMode(),
                 strict.isAppendOnly(),
-                strict.isEvicting());
+                strict.mayEvictKeys());
     }
 
     ClusterMap map() {

@@ -590,7 +590,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         long buffer = BUFFER.get();
         Memory.copy(frames, 0, buffer, frames.length);
         journal.appendFrames(offset, buffer, frames.length);
-        for (int at = 0; at < frames.length; at += Frame.size(buffer + at)) {
+        for (int at = 0; at < frames.length; at += Frame.totalBytes(buffer + at)) {
             long frame = buffer + at;
             if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
                 var text = new byte[Frame.payloadLength(frame)];
@@ -606,7 +606,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         data = new SimulatedDataset();
         data.runAll(commands);
         journal.resetTo(position, history);
-        journal.activate();
+        journal.startRecording();
         var begun = new Base(writer.begin(false), commands);
         base = begun;
         boolean ignored = writer.writePendingRecords(); // begins a file after the new base
@@ -619,7 +619,9 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
             return;
         }
         base = null;
-        begun.rewrite().baseChannel().write(ByteBuffer.wrap(begun.commands().getBytes(StandardCharsets.ISO_8859_1)));
+        begun.rewrite()
+                .baseFileChannel()
+                .write(ByteBuffer.wrap(begun.commands().getBytes(StandardCharsets.ISO_8859_1)));
         begun.rewrite().commit();
         write();
     }

@@ -53,8 +53,8 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
         var options = new ArrayList<>(List.of(toArguments("REPLACE", "ABSTTL")));
         if (entry.idleSeconds() >= 0) {
             options.addAll(List.of(toArguments("IDLETIME", entry.idleSeconds())));
-        } else if (entry.frequency() >= 0) {
-            options.addAll(List.of(toArguments("FREQ", entry.frequency())));
+        } else if (entry.lfuFrequency() >= 0) {
+            options.addAll(List.of(toArguments("FREQ", entry.lfuFrequency())));
         }
         var master = masters.get(target.nodeIndexOf(entry.slot()));
         master.select(entry.database());

@@ -66,11 +66,11 @@ public final class AofCommand {
                     .put("sound", found.problems().isEmpty())
                     .put("keysInBase", base.contents.keyCount())
                     .put("commands", found.commandCount())
-                    .put("increments", found.incrementCount())
+                    .put("increments", found.incrementalFileCount())
                     .put("epoch", found.lastEpoch())
-                    .put("verifiedEnd", found.verifiedEnd())
+                    .put("verifiedEnd", found.verifiedEndPosition())
                     .put("edited", found.isEdited())
-                    .put("tornBytes", found.tornBytes());
+                    .put("tornBytes", found.tornTailBytes());
             var problems = json.putArray("problems");
             found.problems().forEach(problems::add);
             Json.print(terminal, json);
@@ -82,8 +82,8 @@ public final class AofCommand {
                             config.appendDirectoryPath(),
                             Terminal.formatNumber(base.contents.keyCount()),
                             Terminal.formatNumber(found.commandCount()),
-                            found.incrementCount(),
-                            found.verifiedEnd(),
+                            found.incrementalFileCount(),
+                            found.verifiedEndPosition(),
                             found.lastEpoch()));
         }
         return found.problems().isEmpty() ? 0 : 1;
@@ -99,7 +99,7 @@ public final class AofCommand {
     int accept(@Parameters(paramLabel = "DIR", description = PATH_HELP) Path path) {
         var config = LogDirectory.findConfig(path);
         try {
-            var accepted = AofEdits.accept(config, Disk.system(), new Base());
+            var accepted = AofEdits.acceptEditedFiles(config, Disk.system(), new Base());
             var ok = terminal.styled(Style.GOOD, "[OK]");
             accepted.forEach(file -> terminal.printLine("%s %s is accepted as it is now".formatted(ok, file)));
             if (accepted.isEmpty()) {
@@ -152,13 +152,13 @@ public final class AofCommand {
                         to,
                         result.endPosition(),
                         Terminal.formatNumber(result.commandCount()),
-                        result.isWhole() ? "; nothing was left out" : ""));
+                        result.isWholeLog() ? "; nothing was left out" : ""));
         return 0;
     }
 
     private static AofCheck.Found runCheck(JournalConfig config, Base base) {
         try {
-            return AofCheck.run(config, Disk.system(), base);
+            return AofCheck.checkAllFiles(config, Disk.system(), base);
         } catch (IOException e) {
             throw new OperatorException(String.valueOf(e.getMessage()));
         }
@@ -205,7 +205,7 @@ public final class AofCommand {
         @Override
         public long loadSnapshot(Path path, long address, long size) throws IOException {
             try (var file = new RdbFile(path)) {
-                return file.readSnapshot(contents);
+                return file.readRdbPreamble(contents);
             }
         }
     }

@@ -154,7 +154,7 @@ final class SnapshotComparison {
 
     private static long valueDigest(RdbFile.Entry entry) {
         try {
-            return entry.digest();
+            return entry.valueDigest();
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }

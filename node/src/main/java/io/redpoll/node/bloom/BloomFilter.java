@@ -41,7 +41,7 @@ public final class BloomFilter {
     private static final int SUB_FILTER_COUNT_AT = 0;
     private static final int IS_SCALING_AT = 4;
     private static final int EXPANSION_AT = 8;
-    private static final int ENTRIES_AT = 16;
+    private static final int SUB_FILTER_ENTRIES_AT = 16;
 
     // The entry of a sub-filter in the root block. Its array of bits is a block of its own.
     private static final int BIT_ARRAY_AT = 0;
@@ -51,7 +51,7 @@ public final class BloomFilter {
     private static final int CAPACITY_AT = 32;
     private static final int ERROR_RATE_AT = 40;
     private static final int BITS_PER_ITEM_AT = 48;
-    private static final int ENTRY_BYTES = 56;
+    private static final int SUB_FILTER_ENTRY_BYTES = 56;
 
     private long rootAddress;
 
@@ -61,7 +61,7 @@ public final class BloomFilter {
 
     /// Allocates a filter in which no bit is set.
     public static BloomFilter create(SlabCache cache, BloomLayout layout) {
-        return of(
+        return fromBitArrays(
                 cache,
                 layout,
                 index -> allocateBitArray(cache, layout.subFilters().get(index)));
@@ -70,7 +70,7 @@ public final class BloomFilter {
     /// Allocates the root block of a filter, which takes over the arrays of bits.
     ///
     /// @param arrays returns the address for the index of a sub-filter
-    static BloomFilter of(SlabCache cache, BloomLayout layout, IntToLongFunction arrays) {
+    static BloomFilter fromBitArrays(SlabCache cache, BloomLayout layout, IntToLongFunction arrays) {
         var subFilters = layout.subFilters();
         var filter = new BloomFilter(cache.allocate(rootBytes(subFilters.size())));
         Memory.putInt(filter.rootAddress + SUB_FILTER_COUNT_AT, subFilters.size());
@@ -112,25 +112,25 @@ public final class BloomFilter {
 
     private SubFilter subFilter(int index) {
         return new SubFilter(
-                get(index, CAPACITY_AT),
-                Double.longBitsToDouble(get(index, ERROR_RATE_AT)),
-                Double.longBitsToDouble(get(index, BITS_PER_ITEM_AT)),
-                get(index, HASH_COUNT_AT),
-                get(index, BIT_COUNT_AT),
-                get(index, ITEM_COUNT_AT));
+                readEntryField(index, CAPACITY_AT),
+                Double.longBitsToDouble(readEntryField(index, ERROR_RATE_AT)),
+                Double.longBitsToDouble(readEntryField(index, BITS_PER_ITEM_AT)),
+                readEntryField(index, HASH_COUNT_AT),
+                readEntryField(index, BIT_COUNT_AT),
+                readEntryField(index, ITEM_COUNT_AT));
     }
 
     /// Whether this many new items fit without another sub-filter.
     public boolean hasRoomFor(long items) {
         int last = subFilterCount() - 1;
-        return get(last, ITEM_COUNT_AT) + items <= get(last, CAPACITY_AT);
+        return readEntryField(last, ITEM_COUNT_AT) + items <= readEntryField(last, CAPACITY_AT);
     }
 
     /// Like [BloomLayout#probesMax()], without allocating.
     public long probesMax() {
         long probes = 0;
         for (int i = 0; i < subFilterCount(); i++) {
-            probes += get(i, HASH_COUNT_AT);
+            probes += readEntryField(i, HASH_COUNT_AT);
         }
         return probes;
     }
@@ -151,9 +151,9 @@ public final class BloomFilter {
     }
 
     private boolean areAllBitsSet(int index, long firstHash, long secondHash) {
-        long array = get(index, BIT_ARRAY_AT);
-        long bits = get(index, BIT_COUNT_AT);
-        long hashes = get(index, HASH_COUNT_AT);
+        long array = readEntryField(index, BIT_ARRAY_AT);
+        long bits = readEntryField(index, BIT_COUNT_AT);
+        long hashes = readEntryField(index, HASH_COUNT_AT);
         for (long i = 0; i < hashes; i++) {
             long bit = Long.remainderUnsigned(firstHash + i * secondHash, bits);
             if ((Memory.getByte(array + (bit >>> 3)) & (1 << (bit & 7))) == 0) {
@@ -175,15 +175,15 @@ public final class BloomFilter {
             return isScaling() ? Outcome.TOO_LARGE : Outcome.FULL;
         }
         int last = subFilterCount() - 1;
-        long array = get(last, BIT_ARRAY_AT);
-        long bits = get(last, BIT_COUNT_AT);
-        long hashes = get(last, HASH_COUNT_AT);
+        long array = readEntryField(last, BIT_ARRAY_AT);
+        long bits = readEntryField(last, BIT_COUNT_AT);
+        long hashes = readEntryField(last, HASH_COUNT_AT);
         for (long i = 0; i < hashes; i++) {
             long bit = Long.remainderUnsigned(a + i * b, bits);
             long at = array + (bit >>> 3);
             Memory.putByte(at, (byte) (Memory.getByte(at) | (1 << (bit & 7))));
         }
-        writeEntryField(last, ITEM_COUNT_AT, get(last, ITEM_COUNT_AT) + 1);
+        writeEntryField(last, ITEM_COUNT_AT, readEntryField(last, ITEM_COUNT_AT) + 1);
         return Outcome.ADDED;
     }
 
@@ -213,10 +213,10 @@ public final class BloomFilter {
     public Slice bitsFrom(long offset) {
         long left = offset;
         for (int i = 0; i < subFilterCount() && left >= 0; i++) {
-            if (left < arrayBytes(i)) {
-                return new Slice().point(get(i, BIT_ARRAY_AT) + left, (int) (arrayBytes(i) - left));
+            if (left < bitArrayBytes(i)) {
+                return new Slice().point(readEntryField(i, BIT_ARRAY_AT) + left, (int) (bitArrayBytes(i) - left));
             }
-            left -= arrayBytes(i);
+            left -= bitArrayBytes(i);
         }
         return new Slice().point(rootAddress, 0);
     }
@@ -236,7 +236,7 @@ public final class BloomFilter {
     long allocatedBytes() {
         long bytes = SizeClass.roundUp(rootBytes(subFilterCount()));
         for (int i = 0; i < subFilterCount(); i++) {
-            bytes += SizeClass.roundUp(arrayBytes(i));
+            bytes += SizeClass.roundUp(bitArrayBytes(i));
         }
         return bytes;
     }
@@ -245,13 +245,14 @@ public final class BloomFilter {
     void replaceBlocks(LongBinaryOperator replacement) {
         rootAddress = replacement.applyAsLong(rootAddress, rootBytes(subFilterCount()));
         for (int i = 0; i < subFilterCount(); i++) {
-            writeEntryField(i, BIT_ARRAY_AT, replacement.applyAsLong(get(i, BIT_ARRAY_AT), arrayBytes(i)));
+            writeEntryField(
+                    i, BIT_ARRAY_AT, replacement.applyAsLong(readEntryField(i, BIT_ARRAY_AT), bitArrayBytes(i)));
         }
     }
 
     void free(SlabCache cache) {
         for (int i = 0; i < subFilterCount(); i++) {
-            cache.free(get(i, BIT_ARRAY_AT), arrayBytes(i));
+            cache.free(readEntryField(i, BIT_ARRAY_AT), bitArrayBytes(i));
         }
         cache.free(rootAddress, rootBytes(subFilterCount()));
     }
@@ -260,15 +261,15 @@ public final class BloomFilter {
         return Memory.getInt(rootAddress + IS_SCALING_AT) != 0;
     }
 
-    private long arrayBytes(int index) {
-        return get(index, BIT_COUNT_AT) / Byte.SIZE;
+    private long bitArrayBytes(int index) {
+        return readEntryField(index, BIT_COUNT_AT) / Byte.SIZE;
     }
 
     static long rootBytes(int subFilterCount) {
-        return ENTRIES_AT + (long) ENTRY_BYTES * subFilterCount;
+        return SUB_FILTER_ENTRIES_AT + (long) SUB_FILTER_ENTRY_BYTES * subFilterCount;
     }
 
-    private long get(int index, int field) {
+    private long readEntryField(int index, int field) {
         return Memory.getLong(rootAddress + rootBytes(index) + field);
     }
 

@@ -55,7 +55,7 @@ public final class BloomFilterType implements ModuleType {
 
     @Override
     public long copy(SlabCache cache, long root) {
-        return move(
+        return moveBlocks(
                 (block, bytes) -> {
                     long copy = cache.allocate(bytes);
                     Memory.copy(block, copy, bytes);
@@ -65,7 +65,7 @@ public final class BloomFilterType implements ModuleType {
     }
 
     @Override
-    public long move(LongBinaryOperator mover, long root) {
+    public long moveBlocks(LongBinaryOperator mover, long root) {
         var filter = new BloomFilter(root);
         filter.replaceBlocks(mover);
         return filter.rootAddress();
@@ -108,7 +108,8 @@ public final class BloomFilterType implements ModuleType {
                 Memory.copy(bits.address(), array, bits.length());
                 arrays.add(new Slice().point(array, bits.length()));
             });
-            return BloomFilter.of(cache, layout, index -> arrays.get(index).address())
+            return BloomFilter.fromBitArrays(
+                            cache, layout, index -> arrays.get(index).address())
                     .rootAddress();
         } catch (ModuleDataException e) {
             arrays.forEach(array -> cache.free(array.address(), array.length()));
@@ -147,15 +148,15 @@ public final class BloomFilterType implements ModuleType {
 
     /// Writes the chunks of BF.SCANDUMP as BF.LOADCHUNK, as Redis does.
     @Override
-    public void rebuild(long root, CommandOutput out) {
+    public void writeRebuildCommands(long root, CommandOutput out) {
         var filter = new BloomFilter(root);
-        out.command("BF.LOADCHUNK", 2);
+        out.beginCommand("BF.LOADCHUNK", 2);
         out.addArgument(1);
         out.addArgument(filter.layout().scanDumpHeader());
         long offset = 0;
         for (var chunk = filter.chunkFrom(0); !chunk.isEmpty(); chunk = filter.chunkFrom(offset)) {
             offset += chunk.length();
-            out.command("BF.LOADCHUNK", 2);
+            out.beginCommand("BF.LOADCHUNK", 2);
             out.addArgument(1 + offset);
             out.addArgument(chunk);
         }

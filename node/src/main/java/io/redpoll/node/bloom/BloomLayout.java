@@ -25,9 +25,9 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     static final int SUB_FILTERS_MAX = 1075;
 
     /// What Redis saves for a filter that does not scale.
-    private static final int UNUSED_EXPANSION = 2;
+    private static final int NON_SCALING_EXPANSION = 2;
 
-    private static final double TIGHTENING_RATIO = 0.5;
+    private static final double ERROR_TIGHTENING_RATIO = 0.5;
 
     // Redis's options. It has set the first two for all filters since RedisBloom 2.2.
     private static final int OPTION_UNROUNDED_SIZES = 1;
@@ -47,8 +47,8 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     /// @param expansion up to [BloomConfig#EXPANSION_MAX]; 0 for a filter that does not scale
     public static @Nullable BloomLayout of(long capacity, double errorRate, long expansion) {
         boolean isScaling = expansion > 0;
-        var first = SubFilter.of(capacity, isScaling ? errorRate * TIGHTENING_RATIO : errorRate);
-        var layout = new BloomLayout(isScaling, isScaling ? expansion : UNUSED_EXPANSION, List.of(first));
+        var first = SubFilter.of(capacity, isScaling ? errorRate * ERROR_TIGHTENING_RATIO : errorRate);
+        var layout = new BloomLayout(isScaling, isScaling ? expansion : NON_SCALING_EXPANSION, List.of(first));
         return layout.isValid() ? layout : null;
     }
 
@@ -79,7 +79,7 @@ public record BloomLayout(boolean isScaling, long expansion, List<SubFilter> sub
     BloomLayout withNextSubFilter() {
         var last = subFilters.getLast();
         var more = new ArrayList<>(subFilters);
-        more.add(SubFilter.of(last.capacity() * expansion, last.errorRate() * TIGHTENING_RATIO));
+        more.add(SubFilter.of(last.capacity() * expansion, last.errorRate() * ERROR_TIGHTENING_RATIO));
         var layout = new BloomLayout(isScaling, expansion, more);
         return isScaling && layout.isValid() ? layout : null;
     }

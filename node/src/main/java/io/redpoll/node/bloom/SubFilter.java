@@ -13,7 +13,7 @@ public record SubFilter(
     private static final double LN_2_SQUARED = 0.480453013918201;
 
     /// What the smallest positive `double` needs as an error rate.
-    private static final int HASHES_MAX = 1075;
+    private static final int HASH_COUNT_MAX = 1075;
 
     /// An empty sub-filter of the best size. It is not [valid][#isValid()] if it would be too large.
     static SubFilter of(long capacity, double errorRate) {
@@ -36,7 +36,7 @@ public record SubFilter(
                 && errorRate < 1
                 && hashCount == hashCountFor(bitsPerItem)
                 && hashCount >= 1
-                && hashCount <= HASHES_MAX
+                && hashCount <= HASH_COUNT_MAX
                 && bitCount > 0
                 && bitCount % Byte.SIZE == 0
                 && bitArrayBytes() <= BloomLayout.BYTES_MAX

@@ -46,7 +46,7 @@ public final class NodeAnnouncement {
                 .setTlsPort(tlsPort != 0 ? tlsPort : server.tlsPort())
                 .setBusPort(clustered ? cluster.announceBusPort() : 0)
                 .setHostname(clustered ? cluster.announceHostname() : "")
-                .setNodeTimeoutMs(clustered ? ClusterConfig.announcedTimeoutMs(config) : 0)
+                .setNodeTimeoutMs(clustered ? ClusterConfig.announcedNodeTimeoutMs(config) : 0)
                 .setAvailabilityZone(ClusterConfig.availabilityZone(config));
         entry.setPeerPort(clustered && server.peerPort() == server.tlsPort() ? entry.getTlsPort() : entry.getPort());
         if (clustered && cluster.preferredShard() != ClusterConfig.ANY_SHARD) {
@@ -77,7 +77,7 @@ public final class NodeAnnouncement {
     }
 
     private static String defaultHost(ServerConfig server, ClusterConfig cluster, Path directory) throws IOException {
-        var bound = BindAddresses.reachableHosts(server.bind()).getFirst();
+        var bound = BindAddresses.reachableHosts(server.bindAddresses()).getFirst();
         if (!WILDCARD_ADDRESSES.contains(bound)) {
             return bound;
         }

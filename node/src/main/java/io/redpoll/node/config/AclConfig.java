@@ -22,7 +22,7 @@ public record AclConfig(
     static final Setting<String> ACL_PUBSUB_DEFAULT =
             ALL.choice("acl-pubsub-default", "resetchannels", "allchannels", "resetchannels");
     static final Setting<Integer> ACLLOG_MAX_LEN = ALL.number("acllog-max-len", 128, 0, Integer.MAX_VALUE);
-    static final Setting<String> AUDIT_LOG = ALL.text("audit-log", "").immutableUnlessUnchanged();
+    static final Setting<String> AUDIT_LOG = ALL.text("audit-log", "").immutableButAllowSameValue();
 
     /// The settings as they are now.
     public static AclConfig of(Config config) {
@@ -35,7 +35,7 @@ public record AclConfig(
     }
 
     /// Makes CONFIG REWRITE write the users as commands have changed them.
-    public static void recordUsers(Config config, List<List<String>> users) {
+    public static void storeUsersForRewrite(Config config, List<List<String>> users) {
         config.setWithoutNotifying(USER, users);
     }
 

@@ -51,21 +51,21 @@ public record ClusterConfig(
     static final Setting<String> CLUSTER_CONFIG_FILE =
             ALL.text("cluster-config-file", "nodes.conf").immutable();
     static final Setting<List<HostAndPort>> CLUSTER_SENTINELS =
-            ALL.hostsAndPorts("cluster-sentinels").immutableUnlessUnchanged();
+            ALL.hostAndPortList("cluster-sentinels").immutableButAllowSameValue();
     static final Setting<String> CLUSTER_SECRET = ALL.text("cluster-secret", "");
     static final Setting<String> SECOND_CLUSTER_SECRET = ALL.text("second-cluster-secret", "");
     static final Setting<Integer> CLUSTER_NODE_TIMEOUT =
             ALL.number("cluster-node-timeout", NODE_TIMEOUT_MS_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<String> CLUSTER_ANNOUNCE_IP = ALL.text("cluster-announce-ip", "");
     static final Setting<String> CLUSTER_ANNOUNCE_HOSTNAME =
-            ALL.add("cluster-announce-hostname", SettingType.of(ClusterConfig::hostname, name -> name), "");
+            ALL.add("cluster-announce-hostname", SettingType.of(ClusterConfig::requireValidHostname, name -> name), "");
     static final Setting<Integer> CLUSTER_ANNOUNCE_PORT = ALL.number("cluster-announce-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_ANNOUNCE_TLS_PORT = ALL.number("cluster-announce-tls-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_ANNOUNCE_BUS_PORT = ALL.number("cluster-announce-bus-port", 0, 0, 65_535);
     static final Setting<Integer> CLUSTER_PORT =
             ALL.number("cluster-port", 0, 0, 65_535).immutable();
     static final Setting<Integer> CLUSTER_SHARD = ALL.number("cluster-shard", ANY_SHARD, ANY_SHARD, HashSlot.COUNT - 1)
-            .immutableUnlessUnchanged();
+            .immutableButAllowSameValue();
     static final Setting<Endpoint> CLUSTER_PREFERRED_ENDPOINT_TYPE =
             ALL.choice("cluster-preferred-endpoint-type", Endpoint.class, Endpoint.IP);
 
@@ -91,7 +91,7 @@ public record ClusterConfig(
 
     /// Checks a host name. Other characters would break the lines of CLUSTER NODES. Unlike Redis, it accepts the
     /// underscores in the names of containers.
-    private static String hostname(String name) throws ConfigException {
+    private static String requireValidHostname(String name) throws ConfigException {
         if (name.length() > HOSTNAME_LENGTH_MAX) {
             throw new ConfigException("Hostnames must be less than 256 characters");
         }
@@ -102,7 +102,7 @@ public record ClusterConfig(
     }
 
     /// `cluster-node-timeout` as a node announces it: 0 for the default, so that tools need not know it.
-    public static int announcedTimeoutMs(Config config) {
+    public static int announcedNodeTimeoutMs(Config config) {
         int timeoutMs = config.get(CLUSTER_NODE_TIMEOUT);
         return timeoutMs == NODE_TIMEOUT_MS_DEFAULT ? 0 : timeoutMs;
     }

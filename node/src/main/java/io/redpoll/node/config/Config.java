@@ -42,21 +42,21 @@ public final class Config {
             "tls-client-key-file-pass");
 
     /// Secrets that Redis has, too. Tools that store the reply to `CONFIG GET *` know these names and leave them out.
-    private static final Set<String> SECRETS_KNOWN_TO_REDIS =
+    private static final Set<String> REDIS_SECRET_DIRECTIVES =
             Set.of("requirepass", "masterauth", "masteruser", "tls-key-file-pass", "tls-client-key-file-pass");
 
     /// The most characters in all values that CONFIG SET can change. Writing and reading the file takes many times
     /// as much heap.
-    private static final int CHANGEABLE_LENGTH_MAX = 128 << 10;
+    private static final int MUTABLE_VALUES_LENGTH_MAX = 128 << 10;
 
     private final Map<String, Setting<?>> settingsByName = new HashMap<>();
     private final List<Setting<?>> settings = new ArrayList<>();
     private final @Nullable Path file;
     private final List<String> ignoredDirectives = new ArrayList<>();
-    private final Set<Setting<?>> setOutsideFile = new HashSet<>();
+    private final Set<Setting<?>> settingsFromOutsideFile = new HashSet<>();
     private final List<Listener<?>> listeners = new ArrayList<>();
     private volatile Map<Setting<?>, Object> values;
-    private ConfigRewrite.@Nullable NextStart nextStartReader;
+    private ConfigRewrite.@Nullable NextStart restartConfigReader;
     private final List<Runnable> beforeRewriteTasks = new ArrayList<>();
     private final List<RewriteTask> rewriteChecks = new ArrayList<>();
     private final List<RewriteTask> afterRewriteTasks = new ArrayList<>();
@@ -123,7 +123,7 @@ public final class Config {
                 continue;
             }
             if (!lines.isInMainFile(line)) {
-                config.setOutsideFile.add(setting);
+                config.settingsFromOutsideFile.add(setting);
             }
             try {
                 config.applyLine(setting, line.arguments(), seen.add(setting), found);
@@ -134,7 +134,7 @@ public final class Config {
         config.values = Map.copyOf(found);
         // Stock configuration files set many directives to their defaults. These need no warning.
         seen.stream()
-                .filter(setting -> setting.isWithoutEffect() && !config.hasDefault(setting))
+                .filter(setting -> setting.hasNoEffect() && !config.isAtDefault(setting))
                 .map(Setting::name)
                 .forEach(config.ignoredDirectives::add);
         return config;
@@ -154,7 +154,7 @@ public final class Config {
         return (T) value;
     }
 
-    private <T> boolean hasDefault(Setting<T> setting) {
+    private <T> boolean isAtDefault(Setting<T> setting) {
         return get(setting).equals(setting.defaultValue());
     }
 
@@ -179,7 +179,7 @@ public final class Config {
     /// Whether the command line, the environment or an included file has this directive. It may then have another
     /// value at the next start than [#rewrite()] has written.
     boolean isSetOutsideFile(Setting<?> setting) {
-        return setOutsideFile.contains(setting);
+        return settingsFromOutsideFile.contains(setting);
     }
 
     /// The file that [#rewrite()] would write, or null.
@@ -232,7 +232,7 @@ public final class Config {
                 continue;
             }
             candidate.namesWithAliases().forEach((name, bytes) -> {
-                boolean isUnknownSecret = SECRET_DIRECTIVES.contains(name) && !SECRETS_KNOWN_TO_REDIS.contains(name);
+                boolean isUnknownSecret = SECRET_DIRECTIVES.contains(name) && !REDIS_SECRET_DIRECTIVES.contains(name);
                 if (!isUnknownSecret && Glob.matches(pattern, bytes, true)) {
                     into.computeIfAbsent(name, _ -> formatValue(candidate, now));
                 }
@@ -268,7 +268,7 @@ public final class Config {
                 throw setFailedError(assignment.name, e.reason());
             }
         }
-        if (changeableLength(after) > Math.max(CHANGEABLE_LENGTH_MAX, changeableLength(before))) {
+        if (mutableValuesLength(after) > Math.max(MUTABLE_VALUES_LENGTH_MAX, mutableValuesLength(before))) {
             throw setFailedError(
                     assignments.iterator().next().name, "the values of all directives together are too long");
         }
@@ -280,16 +280,16 @@ public final class Config {
             }
         } catch (ConfigException e) {
             values = before;
-            undoListeners(notified);
-            throw setFailedError(blamedDirective(e, assignments), e.reason());
+            rollBackListeners(notified);
+            throw setFailedError(directiveThatCaused(e, assignments), e.reason());
         } catch (RuntimeException | StackOverflowError bug) {
             values = before;
-            undoListeners(notified);
+            rollBackListeners(notified);
             throw bug;
         }
     }
 
-    private long changeableLength(Map<Setting<?>, Object> from) {
+    private long mutableValuesLength(Map<Setting<?>, Object> from) {
         return settings.stream()
                 .filter(setting -> !setting.isImmutable())
                 .mapToLong(setting -> formatValue(setting, from).length())
@@ -327,7 +327,7 @@ public final class Config {
         return new ConfigException("CONFIG SET failed (possibly related to argument '" + name + "') - " + reason);
     }
 
-    private static String blamedDirective(ConfigException error, Collection<Assignment> assignments) {
+    private static String directiveThatCaused(ConfigException error, Collection<Assignment> assignments) {
         return assignments.stream()
                 .map(Assignment::name)
                 .filter(name -> Setting.normalizeName(name).equals(error.directive()))
@@ -336,7 +336,7 @@ public final class Config {
     }
 
     /// Calls the listeners up to and including `lastIndex` again, with their old record.
-    private void undoListeners(int lastIndex) {
+    private void rollBackListeners(int lastIndex) {
         for (int i = lastIndex; i >= 0; i--) {
             try {
                 listeners.get(i).undo(this);
@@ -346,8 +346,8 @@ public final class Config {
         }
     }
 
-    synchronized void setNextStartReader(ConfigRewrite.NextStart reader) {
-        nextStartReader = reader;
+    synchronized void setRestartConfigReader(ConfigRewrite.NextStart reader) {
+        restartConfigReader = reader;
     }
 
     /// Adds a task that runs before each [#rewrite()]. It may [note][#setWithoutNotifying] settings.
@@ -369,17 +369,17 @@ public final class Config {
     ///
     /// @throws ConfigException if the process has no file, or would not start with the new one
     public synchronized void rewrite() throws ConfigException, IOException {
-        if (file == null || nextStartReader == null) {
+        if (file == null || restartConfigReader == null) {
             throw new ConfigException("The server is running without a config file");
         }
         beforeRewriteTasks.forEach(Runnable::run);
-        var rewrite = ConfigRewrite.prepare(file, this, nextStartReader);
+        var rewrite = ConfigRewrite.prepare(file, this, restartConfigReader);
         for (var check : rewriteChecks) {
-            check.run(rewrite.nextStartConfig());
+            check.run(rewrite.configAfterRestart());
         }
         ConfigRewrite.replaceFile(file, rewrite.lines());
         for (var task : afterRewriteTasks) {
-            task.run(rewrite.nextStartConfig());
+            task.run(rewrite.configAfterRestart());
         }
     }
 

@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
 ///
 /// An error shows the name of a directive but not its value, which may be a password.
 final class ConfigEnvironment {
-    private static final String PREFIX = "REDPOLL_CONF_";
+    private static final String VARIABLE_PREFIX = "REDPOLL_CONF_";
     private static final String PROTECTED_MODE_VARIABLE = "REDPOLL_DEFAULT_PROTECTED_MODE";
-    private static final String SAVE_VARIABLE = PREFIX + "SAVE";
+    private static final String SAVE_VARIABLE = VARIABLE_PREFIX + "SAVE";
     private static final String FILE_SUFFIX = "_FILE";
     /// The prefixes of the environment variables of Bitnami's images.
-    private static final List<String> PREFIXES_OF_BITNAMI = List.of("REDIS_", "VALKEY_");
+    private static final List<String> BITNAMI_PREFIXES = List.of("REDIS_", "VALKEY_");
 
     private static final String ALLOW_EMPTY_PASSWORD = "ALLOW_EMPTY_PASSWORD";
     private static final String SENTINEL_PREFIX = "sentinel-";
@@ -128,7 +128,8 @@ final class ConfigEnvironment {
                     "SENTINEL_PASSWORD", new Replacement("for a sentinel, set REDIS_PASSWORD", Set.of("requirepass"))));
 
     /// Values that ask for what this server does anyway.
-    private static final Set<String> HARMLESS_VALUES = Set.of("", "master", "primary", "6379", "no", "false", "/data");
+    private static final Set<String> HARMLESS_BITNAMI_VALUES =
+            Set.of("", "master", "primary", "6379", "no", "false", "/data");
 
     private ConfigEnvironment() {}
 
@@ -149,7 +150,7 @@ final class ConfigEnvironment {
 
     static void read(Map<String, String> environment, List<ConfigLines.Line> into) throws ConfigFileException {
         removeOverriddenSaveLines(environment, into);
-        for (var prefix : PREFIXES_OF_BITNAMI) {
+        for (var prefix : BITNAMI_PREFIXES) {
             var variable = prefix + "PASSWORD";
             var password = readValue(variable, environment);
             // Compose files set the variable to an empty string if the user has not chosen a password. The password
@@ -160,7 +161,7 @@ final class ConfigEnvironment {
         }
         var names = new TreeSet<String>();
         for (var variable : environment.keySet()) {
-            if (variable.startsWith(PREFIX)) {
+            if (variable.startsWith(VARIABLE_PREFIX)) {
                 names.add(
                         isFileVariable(variable)
                                 ? variable.substring(0, variable.length() - FILE_SUFFIX.length())
@@ -176,7 +177,7 @@ final class ConfigEnvironment {
     }
 
     /// Refuses variables that would be ignored.
-    static void refuseVariablesOfBitnami(Map<String, String> environment, List<ConfigLines.Line> lines)
+    static void refuseBitnamiVariables(Map<String, String> environment, List<ConfigLines.Line> lines)
             throws ConfigFileException {
         var directives = lines.stream().map(ConfigLines.Line::name).collect(Collectors.toSet());
         for (var entry : new TreeMap<>(BITNAMI_REPLACEMENTS).entrySet()) {
@@ -184,10 +185,10 @@ final class ConfigEnvironment {
             if (!Collections.disjoint(replacement.directives(), directives)) {
                 continue;
             }
-            for (var prefix : PREFIXES_OF_BITNAMI) {
+            for (var prefix : BITNAMI_PREFIXES) {
                 var variable = prefix + entry.getKey();
                 var value = environment.getOrDefault(variable, environment.getOrDefault(variable + FILE_SUFFIX, ""));
-                if (!HARMLESS_VALUES.contains(value)) {
+                if (!HARMLESS_BITNAMI_VALUES.contains(value)) {
                     throw ConfigFileException.invalidLine(
                             describeLocation(variable),
                             variable,
@@ -198,7 +199,7 @@ final class ConfigEnvironment {
     }
 
     /// Refuses a configuration without a password if the environment asks for that.
-    static void requirePassword(Map<String, String> environment, List<ConfigLines.Line> lines)
+    static void requirePasswordIfRequested(Map<String, String> environment, List<ConfigLines.Line> lines)
             throws ConfigFileException {
         if (!"no".equalsIgnoreCase(environment.get(ALLOW_EMPTY_PASSWORD))) {
             return;
@@ -219,7 +220,7 @@ final class ConfigEnvironment {
     }
 
     private static String directiveOf(String variable) {
-        return Ascii.toLowerCase(variable.substring(PREFIX.length())).replace('_', '-');
+        return Ascii.toLowerCase(variable.substring(VARIABLE_PREFIX.length())).replace('_', '-');
     }
 
     /// The value of the variable, or the content of the file that the variable with `_FILE` names; null if neither is

@@ -1,16 +1,16 @@
 package io.redpoll.node.config;
 
-/// A configuration that cannot be used: the process prints [#report()] and exits with a status other than 0.
+/// A configuration that cannot be used: the process prints [#fullReport()] and exits with a status other than 0.
 public final class ConfigFileException extends Exception {
     private static final long serialVersionUID = 1;
 
     private final String summary;
-    private final String report;
+    private final String fullReport;
 
-    private ConfigFileException(String message, String summary, String report) {
+    private ConfigFileException(String message, String summary, String fullReport) {
         super(message);
         this.summary = summary;
-        this.report = report;
+        this.fullReport = fullReport;
     }
 
     static ConfigFileException unreadable(String file, String why) {
@@ -39,7 +39,7 @@ public final class ConfigFileException extends Exception {
     }
 
     /// What the operator should see on the error stream.
-    public String report() {
-        return report;
+    public String fullReport() {
+        return fullReport;
     }
 }

@@ -62,8 +62,8 @@ public record ConfigSources(@Nullable Path file, List<Line> overrides, Map<Strin
         }
         ConfigEnvironment.removeOverriddenSaveLines(environment, lines);
         lines.addAll(overrides);
-        ConfigEnvironment.refuseVariablesOfBitnami(environment, lines);
-        ConfigEnvironment.requirePassword(environment, lines);
+        ConfigEnvironment.refuseBitnamiVariables(environment, lines);
+        ConfigEnvironment.requirePasswordIfRequested(environment, lines);
         return new ConfigLines(file, lines);
     }
 

@@ -2,13 +2,13 @@ package io.redpoll.node.config;
 
 /// When and how fast memory is defragmented: `activedefrag` and `active-defrag-*`.
 ///
-/// @param ignoreBytes wasted bytes below which nothing is done
+/// @param wastedBytesMin wasted bytes below which nothing is done
 /// @param lowerThresholdPercent waste, relative to the memory in use, at which defragmentation starts, with
 ///     `cycleMinPercent` of one processor's time
 /// @param upperThresholdPercent waste at which `cycleMaxPercent` of the time is spent
 public record DefragConfig(
-        boolean isActive,
-        long ignoreBytes,
+        boolean isEnabled,
+        long wastedBytesMin,
         int lowerThresholdPercent,
         int upperThresholdPercent,
         int cycleMinPercent,
@@ -21,15 +21,15 @@ public record DefragConfig(
     private static final int URGENT_CYCLE_PERCENT = 80;
 
     /// Whether there is enough waste to start.
-    public boolean isDue(long usedBytes, long reservedBytes) {
+    public boolean shouldDefragment(long usedBytes, long reservedBytes) {
         long waste = reservedBytes - usedBytes;
-        return isActive && waste >= ignoreBytes && percent(waste, usedBytes) >= lowerThresholdPercent;
+        return isEnabled && waste >= wastedBytesMin && percent(waste, usedBytes) >= lowerThresholdPercent;
     }
 
     /// Percent of one processor's time, in proportion to the waste. Far above `maxmemory`, it is the maximum.
     ///
     /// @param maxmemoryBytes 0 for no limit
-    public int effortPercent(long usedBytes, long reservedBytes, long maxmemoryBytes) {
+    public int cpuEffortPercent(long usedBytes, long reservedBytes, long maxmemoryBytes) {
         if (maxmemoryBytes > 0 && reservedBytes - maxmemoryBytes > maxmemoryBytes / 10) {
             return cycleMaxPercent == DEFAULT.cycleMaxPercent ? URGENT_CYCLE_PERCENT : cycleMaxPercent;
         }

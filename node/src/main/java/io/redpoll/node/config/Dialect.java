@@ -19,7 +19,7 @@ public enum Dialect {
     }
 
     /// The name of the server in HELLO.
-    public String server() {
+    public String serverName() {
         return serverName;
     }
 

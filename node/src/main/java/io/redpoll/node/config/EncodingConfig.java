@@ -4,9 +4,9 @@ package io.redpoll.node.config;
 ///
 /// @param hashEntriesMax `hash-max-listpack-entries`: fields of a packed hash
 /// @param hashValueBytesMax `hash-max-listpack-value`: bytes of each of its fields and values
-/// @param listNodeSize `list-max-listpack-size`: elements of a packed list or of a large list's node if positive;
-///     bytes if −1 (4 KiB) to −5 (64 KiB), see [#listNodeBytesMax()]
-/// @param setIntegersMax `set-max-intset-entries`: members of a set of whole numbers
+/// @param listMaxListpackSize `list-max-listpack-size`: elements of a packed list or of a large list's node if
+///     positive; bytes if −1 (4 KiB) to −5 (64 KiB), see [#listNodeBytesMax()]
+/// @param intsetEntriesMax `set-max-intset-entries`: members of a set of whole numbers
 /// @param setEntriesMax `set-max-listpack-entries`: members of a packed set
 /// @param setValueBytesMax `set-max-listpack-value`: bytes of each of its members
 /// @param sortedSetEntriesMax `zset-max-listpack-entries`: members of a packed sorted set
@@ -19,8 +19,8 @@ package io.redpoll.node.config;
 public record EncodingConfig(
         long hashEntriesMax,
         long hashValueBytesMax,
-        int listNodeSize,
-        long setIntegersMax,
+        int listMaxListpackSize,
+        long intsetEntriesMax,
         long setEntriesMax,
         long setValueBytesMax,
         long sortedSetEntriesMax,
@@ -42,39 +42,39 @@ public record EncodingConfig(
     private static final int INTSET_MEMBERS_MAX = 65_536;
 
     /// The smallest limit in bytes that a negative node size of a list can mean.
-    private static final int SMALLEST_NODE_BYTES = 4096;
+    private static final int SMALLEST_LIST_NODE_LIMIT_BYTES = 4096;
 
     /// The lowest meaningful `list-max-listpack-size`. Lower values are accepted, and mean the same.
     private static final int LIST_NODE_SIZE_MIN = -5;
 
     /// The size limit of a list node whose configured limit is a number of elements, as in Redis (quicklist.c,
     /// SIZE_SAFETY_LIMIT).
-    private static final int SAFE_NODE_BYTES = 8192;
+    private static final int LIST_NODE_SAFETY_LIMIT_BYTES = 8192;
 
     static final Settings ALL = new Settings();
     static final Setting<Long> HASH_MAX_LISTPACK_ENTRIES = ALL.longNumber(
                     "hash-max-listpack-entries", DEFAULT.hashEntriesMax, 0, Long.MAX_VALUE)
             .withAliases("hash-max-ziplist-entries");
-    static final Setting<Long> HASH_MAX_LISTPACK_VALUE = ALL.memory(
+    static final Setting<Long> HASH_MAX_LISTPACK_VALUE = ALL.byteSize(
                     "hash-max-listpack-value", DEFAULT.hashValueBytesMax, 0, Long.MAX_VALUE)
             .withAliases("hash-max-ziplist-value");
     static final Setting<Integer> LIST_MAX_LISTPACK_SIZE = ALL.number(
-                    "list-max-listpack-size", DEFAULT.listNodeSize, Integer.MIN_VALUE, Integer.MAX_VALUE)
+                    "list-max-listpack-size", DEFAULT.listMaxListpackSize, Integer.MIN_VALUE, Integer.MAX_VALUE)
             .withAliases("list-max-ziplist-size");
     static final Setting<Long> SET_MAX_INTSET_ENTRIES =
-            ALL.longNumber("set-max-intset-entries", DEFAULT.setIntegersMax, 0, Long.MAX_VALUE);
+            ALL.longNumber("set-max-intset-entries", DEFAULT.intsetEntriesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> SET_MAX_LISTPACK_ENTRIES =
             ALL.longNumber("set-max-listpack-entries", DEFAULT.setEntriesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> SET_MAX_LISTPACK_VALUE =
-            ALL.memory("set-max-listpack-value", DEFAULT.setValueBytesMax, 0, Long.MAX_VALUE);
+            ALL.byteSize("set-max-listpack-value", DEFAULT.setValueBytesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> ZSET_MAX_LISTPACK_ENTRIES = ALL.longNumber(
                     "zset-max-listpack-entries", DEFAULT.sortedSetEntriesMax, 0, Long.MAX_VALUE)
             .withAliases("zset-max-ziplist-entries");
-    static final Setting<Long> ZSET_MAX_LISTPACK_VALUE = ALL.memory(
+    static final Setting<Long> ZSET_MAX_LISTPACK_VALUE = ALL.byteSize(
                     "zset-max-listpack-value", DEFAULT.sortedSetValueBytesMax, 0, Long.MAX_VALUE)
             .withAliases("zset-max-ziplist-value");
     static final Setting<Long> STREAM_NODE_MAX_BYTES =
-            ALL.memory("stream-node-max-bytes", DEFAULT.streamNodeBytesMax, 0, Long.MAX_VALUE);
+            ALL.byteSize("stream-node-max-bytes", DEFAULT.streamNodeBytesMax, 0, Long.MAX_VALUE);
     static final Setting<Long> STREAM_NODE_MAX_ENTRIES =
             ALL.longNumber("stream-node-max-entries", DEFAULT.streamNodeEntriesMax, 0, Long.MAX_VALUE);
     static final Setting<Integer> STREAM_IDMP_DURATION =
@@ -82,7 +82,7 @@ public record EncodingConfig(
     static final Setting<Integer> STREAM_IDMP_MAXSIZE =
             ALL.number("stream-idmp-maxsize", DEFAULT.streamIdempotentIdsMax, 1, 10_000);
     static final Setting<Long> HLL_SPARSE_MAX_BYTES =
-            ALL.memory("hll-sparse-max-bytes", DEFAULT.hllSparseBytesMax, 0, Long.MAX_VALUE);
+            ALL.byteSize("hll-sparse-max-bytes", DEFAULT.hllSparseBytesMax, 0, Long.MAX_VALUE);
 
     /// The settings as they are now.
     public static EncodingConfig of(Config config) {
@@ -105,13 +105,13 @@ public record EncodingConfig(
     /// The most bytes in a list's node.
     public int listNodeBytesMax() {
         // As in Redis: −1 is 4 KiB and each further step doubles it; 0 allows one element (quicklist.c).
-        return listNodeSize >= 0
-                ? SAFE_NODE_BYTES
-                : SMALLEST_NODE_BYTES << (-1 - Math.max(listNodeSize, LIST_NODE_SIZE_MIN));
+        return listMaxListpackSize >= 0
+                ? LIST_NODE_SAFETY_LIMIT_BYTES
+                : SMALLEST_LIST_NODE_LIMIT_BYTES << (-1 - Math.max(listMaxListpackSize, LIST_NODE_SIZE_MIN));
     }
 
     /// The most elements in a list's node.
     public int listNodeEntriesMax() {
-        return listNodeSize < 0 ? Integer.MAX_VALUE : Math.max(1, listNodeSize);
+        return listMaxListpackSize < 0 ? Integer.MAX_VALUE : Math.max(1, listMaxListpackSize);
     }
 }

@@ -11,9 +11,9 @@ package io.redpoll.node.config;
 public record ExternalAccessConfig(int port, int tlsPort, String announceHost, int announcePort, int announceTlsPort) {
     static final Settings ALL = new Settings();
     static final Setting<Integer> PORT =
-            ALL.number("cluster-external-port", 0, 0, 65_535).immutableUnlessUnchanged();
+            ALL.number("cluster-external-port", 0, 0, 65_535).immutableButAllowSameValue();
     static final Setting<Integer> TLS_PORT =
-            ALL.number("cluster-external-tls-port", 0, 0, 65_535).immutableUnlessUnchanged();
+            ALL.number("cluster-external-tls-port", 0, 0, 65_535).immutableButAllowSameValue();
     static final Setting<String> ANNOUNCE_IP =
             ALL.text("cluster-announce-client-ip", "").withAliases("cluster-announce-client-ipv4");
     static final Setting<Integer> ANNOUNCE_PORT = ALL.number("cluster-announce-client-port", 0, 0, 65_535);

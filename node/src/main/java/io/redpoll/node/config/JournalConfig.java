@@ -10,9 +10,9 @@ import java.nio.file.Path;
 /// @param appendFileName `appendfilename`: the prefix of the names of all its files
 /// @param fsync `appendfsync`
 /// @param pausesFsyncOnRewrite `no-appendfsync-on-rewrite`
-/// @param rewritePercentage `auto-aof-rewrite-percentage`: growth over the size after the last rewrite; 0 for
+/// @param rewriteGrowthPercent `auto-aof-rewrite-percentage`: growth over the size after the last rewrite; 0 for
 /// never
-/// @param rewriteMinBytes `auto-aof-rewrite-min-size`
+/// @param rewriteBytesMin `auto-aof-rewrite-min-size`
 /// @param loadsTruncatedFile `aof-load-truncated`: whether an incomplete record at the end is cut off; otherwise the
 ///     node refuses to start
 /// @param verifyMode `aof-verify`: whether files are loaded that were edited
@@ -28,8 +28,8 @@ public record JournalConfig(
         String appendFileName,
         Fsync fsync,
         boolean pausesFsyncOnRewrite,
-        int rewritePercentage,
-        long rewriteMinBytes,
+        int rewriteGrowthPercent,
+        long rewriteBytesMin,
         boolean loadsTruncatedFile,
         Verify verifyMode,
         boolean writesTimestamps,
@@ -57,7 +57,7 @@ public record JournalConfig(
     public JournalConfig {
         requirePlainFileName("appenddirname", appendDirectoryName);
         requirePlainFileName("appendfilename", appendFileName);
-        if (rewritePercentage < 0 || rewriteMinBytes < 0 || backlogBytes < 0 || replicaLagBytesMax < 0) {
+        if (rewriteGrowthPercent < 0 || rewriteBytesMin < 0 || backlogBytes < 0 || replicaLagBytesMax < 0) {
             throw new IllegalArgumentException("sizes of the append-only file must not be negative");
         }
     }
@@ -100,8 +100,8 @@ public record JournalConfig(
                 appendFileName,
                 fsync,
                 pausesFsyncOnRewrite,
-                rewritePercentage,
-                rewriteMinBytes,
+                rewriteGrowthPercent,
+                rewriteBytesMin,
                 loadsTruncatedFile,
                 verifyMode,
                 writesTimestamps,

@@ -26,11 +26,11 @@ public final class JournalDirectives {
     static final Setting<Integer> AUTO_AOF_REWRITE_PERCENTAGE =
             ALL.number("auto-aof-rewrite-percentage", 100, 0, Integer.MAX_VALUE);
     static final Setting<Long> AUTO_AOF_REWRITE_MIN_SIZE =
-            ALL.memory("auto-aof-rewrite-min-size", 64L << 20, 0, Long.MAX_VALUE);
+            ALL.byteSize("auto-aof-rewrite-min-size", 64L << 20, 0, Long.MAX_VALUE);
     static final Setting<Boolean> AOF_LOAD_TRUNCATED = ALL.yesNo("aof-load-truncated", true);
     static final Setting<Verify> AOF_VERIFY = ALL.choice("aof-verify", Verify.class, Verify.LENIENT);
     static final Setting<Boolean> AOF_TIMESTAMP_ENABLED = ALL.yesNo("aof-timestamp-enabled", false);
-    static final Setting<Long> REPL_BACKLOG_SIZE = ALL.memory("repl-backlog-size", 1L << 20, 1, Long.MAX_VALUE);
+    static final Setting<Long> REPL_BACKLOG_SIZE = ALL.byteSize("repl-backlog-size", 1L << 20, 1, Long.MAX_VALUE);
 
     private JournalDirectives() {}
 

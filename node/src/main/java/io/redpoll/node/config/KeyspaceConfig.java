@@ -8,21 +8,21 @@ package io.redpoll.node.config;
 public final class KeyspaceConfig {
     public static final int DATABASES_DEFAULT = 16;
     public static final int DATABASES_MAX = 65_536;
-    public static final int SAMPLES_DEFAULT = 5;
-    public static final int TENACITY_DEFAULT = 10;
-    public static final int TENACITY_MAX = 100;
+    public static final int EVICTION_SAMPLES_DEFAULT = 5;
+    public static final int EVICTION_TENACITY_DEFAULT = 10;
+    public static final int EVICTION_TENACITY_MAX = 100;
     public static final int LFU_LOG_FACTOR_DEFAULT = 10;
     public static final int LFU_DECAY_MINUTES_DEFAULT = 1;
 
-    private final int databases;
+    private final int databaseCount;
     private volatile long maxmemoryBytes;
     private volatile EvictionPolicy evictionPolicy = EvictionPolicy.NOEVICTION;
-    private volatile int evictionSamples = SAMPLES_DEFAULT;
-    private volatile int evictionTenacity = TENACITY_DEFAULT;
+    private volatile int evictionSamples = EVICTION_SAMPLES_DEFAULT;
+    private volatile int evictionTenacity = EVICTION_TENACITY_DEFAULT;
     private volatile int lfuLogFactor = LFU_LOG_FACTOR_DEFAULT;
     private volatile int lfuDecayMinutes = LFU_DECAY_MINUTES_DEFAULT;
     private volatile DefragConfig defrag = DefragConfig.DEFAULT;
-    private volatile boolean isImporting;
+    private volatile boolean isImportMode;
     private volatile EncodingConfig encodings = EncodingConfig.DEFAULT;
 
     /// Redis's defaults: no limit, no eviction.
@@ -30,15 +30,15 @@ public final class KeyspaceConfig {
         this(DATABASES_DEFAULT);
     }
 
-    public KeyspaceConfig(int databases) {
-        if (databases < 1) {
-            throw new IllegalArgumentException("databases must be at least 1, not " + databases);
+    public KeyspaceConfig(int databaseCount) {
+        if (databaseCount < 1) {
+            throw new IllegalArgumentException("databases must be at least 1, not " + databaseCount);
         }
-        this.databases = databases;
+        this.databaseCount = databaseCount;
     }
 
-    public int databases() {
-        return databases;
+    public int databaseCount() {
+        return databaseCount;
     }
 
     /// 0 if there is no limit.
@@ -83,7 +83,7 @@ public final class KeyspaceConfig {
     }
 
     public KeyspaceConfig evictionTenacity(int tenacity) {
-        if (tenacity < 0 || tenacity > TENACITY_MAX) {
+        if (tenacity < 0 || tenacity > EVICTION_TENACITY_MAX) {
             throw new IllegalArgumentException("maxmemory-eviction-tenacity must be from 0 to 100, not " + tenacity);
         }
         this.evictionTenacity = tenacity;
@@ -121,12 +121,12 @@ public final class KeyspaceConfig {
     }
 
     /// Whether expired keys stay, because the server from which the data is copied decides when they are deleted.
-    public boolean isImporting() {
-        return isImporting;
+    public boolean isImportMode() {
+        return isImportMode;
     }
 
-    public KeyspaceConfig setImporting(boolean isImporting) {
-        this.isImporting = isImporting;
+    public KeyspaceConfig setImportMode(boolean isImporting) {
+        this.isImportMode = isImporting;
         return this;
     }
 

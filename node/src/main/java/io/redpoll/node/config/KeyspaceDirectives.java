@@ -7,21 +7,24 @@ public final class KeyspaceDirectives {
                     "databases", KeyspaceConfig.DATABASES_DEFAULT, 1, KeyspaceConfig.DATABASES_MAX)
             .immutable();
     static final Setting<Long> MAXMEMORY =
-            ALL.memory("maxmemory", ProcessMemoryLimit.ofProcess().defaultMaxmemoryBytes(), 0, Long.MAX_VALUE);
+            ALL.byteSize("maxmemory", ProcessMemoryLimit.ofProcess().defaultMaxmemoryBytes(), 0, Long.MAX_VALUE);
     static final Setting<EvictionPolicy> MAXMEMORY_POLICY =
             ALL.choice("maxmemory-policy", EvictionPolicy.class, EvictionPolicy.NOEVICTION);
     static final Setting<Integer> MAXMEMORY_SAMPLES =
-            ALL.number("maxmemory-samples", KeyspaceConfig.SAMPLES_DEFAULT, 1, 64);
-    static final Setting<Integer> MAXMEMORY_EVICTION_TENACITY =
-            ALL.number("maxmemory-eviction-tenacity", KeyspaceConfig.TENACITY_DEFAULT, 0, KeyspaceConfig.TENACITY_MAX);
+            ALL.number("maxmemory-samples", KeyspaceConfig.EVICTION_SAMPLES_DEFAULT, 1, 64);
+    static final Setting<Integer> MAXMEMORY_EVICTION_TENACITY = ALL.number(
+            "maxmemory-eviction-tenacity",
+            KeyspaceConfig.EVICTION_TENACITY_DEFAULT,
+            0,
+            KeyspaceConfig.EVICTION_TENACITY_MAX);
     static final Setting<Integer> LFU_LOG_FACTOR =
             ALL.number("lfu-log-factor", KeyspaceConfig.LFU_LOG_FACTOR_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<Integer> LFU_DECAY_TIME =
             ALL.number("lfu-decay-time", KeyspaceConfig.LFU_DECAY_MINUTES_DEFAULT, 0, Integer.MAX_VALUE);
     static final Setting<Boolean> IMPORT_MODE = ALL.yesNo("import-mode", false);
-    static final Setting<Boolean> ACTIVEDEFRAG = ALL.yesNo("activedefrag", DefragConfig.DEFAULT.isActive());
+    static final Setting<Boolean> ACTIVEDEFRAG = ALL.yesNo("activedefrag", DefragConfig.DEFAULT.isEnabled());
     static final Setting<Long> ACTIVE_DEFRAG_IGNORE_BYTES =
-            ALL.memory("active-defrag-ignore-bytes", DefragConfig.DEFAULT.ignoreBytes(), 1, Long.MAX_VALUE);
+            ALL.byteSize("active-defrag-ignore-bytes", DefragConfig.DEFAULT.wastedBytesMin(), 1, Long.MAX_VALUE);
     static final Setting<Integer> ACTIVE_DEFRAG_THRESHOLD_LOWER =
             ALL.number("active-defrag-threshold-lower", DefragConfig.DEFAULT.lowerThresholdPercent(), 0, 1000);
     static final Setting<Integer> ACTIVE_DEFRAG_THRESHOLD_UPPER =
@@ -33,12 +36,12 @@ public final class KeyspaceDirectives {
 
     private record Values(
             long maxmemoryBytes,
-            EvictionPolicy policy,
-            int samples,
-            int tenacity,
+            EvictionPolicy evictionPolicy,
+            int evictionSamples,
+            int evictionTenacity,
             int lfuLogFactor,
             int lfuDecayMinutes,
-            boolean isImporting,
+            boolean isImportMode,
             DefragConfig defrag,
             EncodingConfig encodings) {
         static Values of(Config config) {
@@ -62,12 +65,12 @@ public final class KeyspaceDirectives {
 
         void applyTo(KeyspaceConfig keyspace) {
             keyspace.maxmemoryBytes(maxmemoryBytes)
-                    .evictionPolicy(policy)
-                    .evictionSamples(samples)
-                    .evictionTenacity(tenacity)
+                    .evictionPolicy(evictionPolicy)
+                    .evictionSamples(evictionSamples)
+                    .evictionTenacity(evictionTenacity)
                     .lfuLogFactor(lfuLogFactor)
                     .lfuDecayMinutes(lfuDecayMinutes)
-                    .setImporting(isImporting)
+                    .setImportMode(isImportMode)
                     .defrag(defrag)
                     .encodings(encodings);
         }

@@ -5,21 +5,23 @@ import java.util.List;
 
 /// Settings of the slow log, the logs of large commands, and latency monitoring.
 ///
-/// @param slowThresholdUs `slowlog-log-slower-than`: commands that take longer are logged; 0 logs all, −1 none
-/// @param slowEntriesMax `slowlog-max-len`
-/// @param largeRequestBytes `commandlog-request-larger-than`: the same kind of threshold, for the size of the request
+/// @param slowLogThresholdUs `slowlog-log-slower-than`: commands that take longer are logged; 0 logs all, −1 none
+/// @param slowLogEntriesMax `slowlog-max-len`
+/// @param largeRequestThresholdBytes `commandlog-request-larger-than`: the same kind of threshold, for the size of the
+///     request
 /// @param largeRequestEntriesMax `commandlog-large-request-max-len`
-/// @param largeReplyBytes `commandlog-reply-larger-than`: the same kind of threshold, for the size of the reply
+/// @param largeReplyThresholdBytes `commandlog-reply-larger-than`: the same kind of threshold, for the size of the
+///     reply
 /// @param largeReplyEntriesMax `commandlog-large-reply-max-len`
 /// @param latencyThresholdMs `latency-monitor-threshold`: events that take at least this long are recorded; 0 for none
 /// @param tracksLatency `latency-tracking`: whether the time of each command is put into a histogram
 /// @param latencyPercentiles `latency-tracking-info-percentiles`: the percentiles that INFO shows
 public record MonitoringConfig(
-        long slowThresholdUs,
-        long slowEntriesMax,
-        long largeRequestBytes,
+        long slowLogThresholdUs,
+        long slowLogEntriesMax,
+        long largeRequestThresholdBytes,
         long largeRequestEntriesMax,
-        long largeReplyBytes,
+        long largeReplyThresholdBytes,
         long largeReplyEntriesMax,
         long latencyThresholdMs,
         boolean tracksLatency,

@@ -32,7 +32,7 @@ public final class NodeDirectives {
             throws ConfigFileException {
         var sources = ConfigSources.of(commandLine, stdinText, environment);
         var config = read(sources.readLines());
-        config.setNextStartReader(fileText -> read(sources.linesWithMainFile(fileText)));
+        config.setRestartConfigReader(fileText -> read(sources.linesWithMainFile(fileText)));
         return config;
     }
 

@@ -15,17 +15,17 @@ final class OtherDirectives {
     private OtherDirectives() {}
 
     static {
-        declareObsolete();
-        memory();
+        declareObsoleteDirectives();
+        declareMemoryDirectives();
         declareSnapshotDirectives();
-        replication();
-        cluster();
+        declareReplicationDirectives();
+        declareClusterDirectives();
         declareProcessDirectives();
     }
 
     /// Declares the obsolete directives that other servers still accept in old files, and the module directives that
     /// appear in the file of a Redis 8 with modules.
-    private static void declareObsolete() {
+    private static void declareObsoleteDirectives() {
         ALL.ignoreInFiles(
                 "events-per-io-thread",
                 "list-max-ziplist-entries",
@@ -34,13 +34,13 @@ final class OtherDirectives {
                 "cf-*",
                 "search-*",
                 "ts-*");
-        ALL.words("loadmodule")
+        ALL.wordList("loadmodule")
                 .immutable()
                 .hidden()
                 .unsupported("modules and their data types are not supported: remove the line");
     }
 
-    private static void memory() {
+    private static void declareMemoryDirectives() {
         ignoredNumber("active-defrag-cycle-us", 500, 0, 100_000);
         ignoredNumber("active-defrag-max-scan-fields", 1000, 1, INT_MAX);
         ignoredNumber("active-expire-effort", 1, 1, 10);
@@ -77,7 +77,7 @@ final class OtherDirectives {
         ignoredChoice("sanitize-dump-payload", "no", "no", "yes", "clients");
     }
 
-    private static void replication() {
+    private static void declareReplicationDirectives() {
         ignoredYesNo("dual-channel-replication-enabled", false);
         ignoredYesNo("repl-disable-tcp-nodelay", false);
         ignoredChoice("repl-diskless-load", "disabled", "disabled", "on-empty-db", "swapdb");
@@ -94,14 +94,14 @@ final class OtherDirectives {
         ignoredChoice("propagation-error-behavior", "ignore", "ignore", "panic", "panic-on-replicas");
     }
 
-    private static void cluster() {
+    private static void declareClusterDirectives() {
         ignoredYesNo("cluster-allow-replica-migration", true);
         ignoredText("cluster-announce-human-nodename", "");
         ignoredNumber("cluster-blacklist-ttl", 60, 0, INT_MAX);
         ignoredNumber("cluster-compatibility-sample-ratio", 0, 0, 100);
         ignoredChoice("cluster-config-save-behavior", "sync", "sync", "best-effort");
         ALL.number("cluster-databases", 1, 1, INT_MAX)
-                .immutableUnlessUnchanged()
+                .immutableButAllowSameValue()
                 .unsupported("a cluster has only one database");
         ignoredBytes("cluster-link-sendbuf-limit", 0, 0);
         ignoredNumber("cluster-manual-failover-timeout", 5000, 1, INT_MAX);
@@ -146,7 +146,7 @@ final class OtherDirectives {
         ignoredText("rdma-bind", "").immutable();
         ignoredNumber("rdma-completion-vector", -1, -1, INT_MAX).immutable();
         ALL.number("rdma-port", 0, 0, 65_535)
-                .immutableUnlessUnchanged()
+                .immutableButAllowSameValue()
                 .unsupported("RDMA is not supported: remove the line");
         ignoredBytes("rdma-rx-size", 1 << 20, 1).immutable();
         ignoredText("server-cpulist", "").withAliases("server_cpulist").immutable();
@@ -180,7 +180,7 @@ final class OtherDirectives {
     }
 
     private static Setting<Long> ignoredBytes(String name, long initial, long min) {
-        return ALL.memory(name, initial, min, Long.MAX_VALUE).withoutEffect();
+        return ALL.byteSize(name, initial, min, Long.MAX_VALUE).withoutEffect();
     }
 
     private static Setting<String> ignoredText(String name, String initial) {

@@ -6,7 +6,7 @@ import java.nio.file.Path;
 /// Settings of the process: its log, its pid file, its shutdown.
 ///
 /// @param isDaemon `daemonize`: the server detaches from the terminal, and the start command returns once it is ready
-/// @param supervised `supervised`: `systemd` to notify systemd when the server is ready, `auto` to do so only if
+/// @param supervisionMode `supervised`: `systemd` to notify systemd when the server is ready, `auto` to do so only if
 ///     systemd started the server, or `no`. `upstart` has no effect
 /// @param logLevel `loglevel`
 /// @param logFormat `log-format`
@@ -19,7 +19,7 @@ import java.nio.file.Path;
 @SuppressWarnings("InvalidParam") // the similar words are directives
 public record ProcessConfig(
         boolean isDaemon,
-        String supervised,
+        String supervisionMode,
         LogLevel logLevel,
         RedisLogFormatter.Format logFormat,
         RedisLogFormatter.TimestampFormat logTimestampFormat,

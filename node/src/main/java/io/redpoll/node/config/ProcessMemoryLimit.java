@@ -19,7 +19,7 @@ public record ProcessMemoryLimit(long bytes) {
     private static final long JVM_OVERHEAD_BYTES = 100 * MIB;
 
     /// The JVM grows by about this much while it compiles code. It may do so after the data has filled the process.
-    private static final long WARM_UP_BYTES = 16 * MIB;
+    private static final long JIT_WARM_UP_BYTES = 16 * MIB;
 
     /// The share of the memory for connections, replication, and gaps between records.
     private static final int BUFFERS_PERCENT = 15;
@@ -30,7 +30,7 @@ public record ProcessMemoryLimit(long bytes) {
     private static final long RECOMMENDED_BYTES_MIN = 256 * MIB;
 
     /// The memory for the JVM and for buffers that a process without a container has, however small `maxmemory` is.
-    private static final long DERIVED_BYTES_MIN = 1024 * MIB;
+    private static final long DERIVED_OVERHEAD_BYTES_MIN = 1024 * MIB;
 
     /// A larger `maxmemory` is more than any machine has, so nothing is derived from it.
     private static final long MAXMEMORY_BYTES_MAX = 1L << 50;
@@ -55,7 +55,7 @@ public record ProcessMemoryLimit(long bytes) {
     public long effectiveLimitBytes(long maxmemoryBytes, long dataBytes) {
         return bytes > 0 || maxmemoryBytes == 0 || maxmemoryBytes > MAXMEMORY_BYTES_MAX
                 ? bytes
-                : 2 * Math.max(maxmemoryBytes, dataBytes) + DERIVED_BYTES_MIN;
+                : 2 * Math.max(maxmemoryBytes, dataBytes) + DERIVED_OVERHEAD_BYTES_MIN;
     }
 
     /// The default of `maxmemory`; 0 if there is no limit.
@@ -78,7 +78,7 @@ public record ProcessMemoryLimit(long bytes) {
 
     /// The part of the memory for buffers from which the data may borrow.
     private long borrowableBufferBytes() {
-        return Math.max(bufferBytes() / 2, bufferBytes() - WARM_UP_BYTES);
+        return Math.max(bufferBytes() / 2, bufferBytes() - JIT_WARM_UP_BYTES);
     }
 
     /// The memory for buffers outside the heap; 0 if there is no limit.

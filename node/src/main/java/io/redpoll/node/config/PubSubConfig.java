@@ -2,9 +2,9 @@ package io.redpoll.node.config;
 
 /// Settings of keyspace notifications and client-side caching.
 ///
-/// @param events `notify-keyspace-events`
+/// @param keyspaceEvents `notify-keyspace-events`
 /// @param trackedKeysMax `tracking-table-max-keys`: keys remembered for client-side caching; 0 for no limit
-public record PubSubConfig(EventClasses events, long trackedKeysMax) {
+public record PubSubConfig(EventClasses keyspaceEvents, long trackedKeysMax) {
     static final Settings ALL = new Settings();
     static final Setting<EventClasses> NOTIFY_KEYSPACE_EVENTS =
             ALL.add("notify-keyspace-events", EventClasses.settingType(), EventClasses.NONE);

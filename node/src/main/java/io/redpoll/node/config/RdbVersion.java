@@ -36,13 +36,13 @@ public enum RdbVersion {
     }
 
     private final String configValue;
-    private final String magic;
+    private final String magicString;
     private final int number;
     private final FieldTimes fieldExpiryFormat;
 
-    RdbVersion(String configValue, String magic, int number, FieldTimes fieldExpiryFormat) {
+    RdbVersion(String configValue, String magicString, int number, FieldTimes fieldExpiryFormat) {
         this.configValue = configValue;
-        this.magic = magic;
+        this.magicString = magicString;
         this.number = number;
         this.fieldExpiryFormat = fieldExpiryFormat;
     }
@@ -61,8 +61,8 @@ public enum RdbVersion {
     }
 
     /// The word at the beginning of a file.
-    public String magic() {
-        return magic;
+    public String magicString() {
+        return magicString;
     }
 
     /// The number of the format.

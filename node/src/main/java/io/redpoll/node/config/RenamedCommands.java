@@ -14,7 +14,7 @@ public record RenamedCommands(Map<String, String> newNames) {
     static final Settings ALL = new Settings();
     static final Setting<RenamedCommands> RENAME_COMMAND = ALL.add(
                     "rename-command", new Type(), new RenamedCommands(Map.of()))
-            .notRewritten()
+            .excludedFromRewrite()
             .hidden();
 
     /// The settings as they are now.

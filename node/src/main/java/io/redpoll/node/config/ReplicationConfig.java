@@ -9,20 +9,21 @@ import java.util.function.Supplier;
 /// @param master `replicaof`: the master to follow; empty for none
 /// @param masterUser `masteruser`: empty for the default user
 /// @param masterPassword `masterauth`: empty for none
-/// @param priority `replica-priority`: the replica with the lowest value is promoted first; 0 means never promote.
-///     In a cluster, `cluster-replica-no-failover yes` makes it 0
-/// @param validityFactor `cluster-replica-validity-factor`: for how many timeouts the link may have been down if the
-///     replica is to replace its master; 0 for no limit
+/// @param replicaPriority `replica-priority`: the replica with the lowest value is promoted first; 0 means never
+///     promote. In a cluster, `cluster-replica-no-failover yes` makes it 0
+/// @param replicaValidityFactor `cluster-replica-validity-factor`: for how many timeouts the link may have been down
+///     if the replica is to replace its master; 0 for no limit
 /// @param servesStaleData `replica-serve-stale-data`: whether a replica answers while it has no link to its master
 /// @param onMasterDataLoss `replica-on-master-data-loss`, our own directive
-/// @param isAnnounced `replica-announced`: whether sentinels tell clients about this replica
+/// @param isReplicaAnnounced `replica-announced`: whether sentinels tell clients about this replica
 /// @param announceHost `replica-announce-ip`: empty to use the address of the connection
 /// @param announcePort `replica-announce-port`: 0 to use the node's own port
 /// @param timeoutSeconds `repl-timeout`: a link without data for this long counts as broken
 /// @param pingPeriodSeconds `repl-ping-replica-period`
 /// @param replicasToWriteMin `min-replicas-to-write`: with fewer good replicas, writes are refused; 0 disables the
 ///     rule
-/// @param lagSecondsMax `min-replicas-max-lag`: a replica counts as good if it has acknowledged within this time
+/// @param replicaLagSecondsMax `min-replicas-max-lag`: a replica counts as good if it has acknowledged within this
+///     time
 /// @param backlogBytes `repl-backlog-size`: how much of the stream is kept for Redis replicas that reconnect
 /// @param backlogTtlSeconds `repl-backlog-ttl`: how long the backlog is kept with no replica connected; 0 means forever
 /// @param outputLimit `client-output-buffer-limit replica`
@@ -31,17 +32,17 @@ public record ReplicationConfig(
         Optional<HostAndPort> master,
         String masterUser,
         String masterPassword,
-        int priority,
-        int validityFactor,
+        int replicaPriority,
+        int replicaValidityFactor,
         boolean servesStaleData,
         OnDataLoss onMasterDataLoss,
-        boolean isAnnounced,
+        boolean isReplicaAnnounced,
         String announceHost,
         int announcePort,
         int timeoutSeconds,
         int pingPeriodSeconds,
         int replicasToWriteMin,
-        int lagSecondsMax,
+        int replicaLagSecondsMax,
         long backlogBytes,
         int backlogTtlSeconds,
         OutputLimits.Limit outputLimit) {
@@ -110,7 +111,7 @@ public record ReplicationConfig(
     /// Stores the present master, for CONFIG GET and CONFIG REWRITE. May wait for a rewrite, and thus for the disk.
     ///
     /// @param master asked after that wait
-    public static void recordMaster(Config config, Supplier<Optional<HostAndPort>> master) {
+    public static void storeCurrentMaster(Config config, Supplier<Optional<HostAndPort>> master) {
         synchronized (config) {
             config.setWithoutNotifying(REPLICAOF, master.get());
         }
@@ -124,6 +125,6 @@ public record ReplicationConfig(
     /// Omits the password.
     @Override
     public String toString() {
-        return "ReplicationConfig[master=" + master + ", priority=" + priority + "]";
+        return "ReplicationConfig[master=" + master + ", priority=" + replicaPriority + "]";
     }
 }

@@ -13,7 +13,7 @@ public record ScriptConfig(long busyReplyThresholdMs, long memoryBytesMax) {
     static final Settings ALL = new Settings();
     static final Setting<Long> BUSY_REPLY_THRESHOLD =
             ALL.longNumber("busy-reply-threshold", 5_000, 0, Long.MAX_VALUE).withAliases("lua-time-limit");
-    static final Setting<Long> SCRIPT_MEMORY_LIMIT = ALL.memory(
+    static final Setting<Long> SCRIPT_MEMORY_LIMIT = ALL.byteSize(
             "script-memory-limit", Math.min(64L << 20, EIGHTH_OF_HEAP_BYTES), 1L << 20, EIGHTH_OF_HEAP_BYTES);
 
     /// The settings as they are now.

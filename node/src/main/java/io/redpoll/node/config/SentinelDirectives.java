@@ -54,7 +54,7 @@ public record SentinelDirectives(Config config, Path directory, List<String> ign
             var setting = declared.find(line.name());
             if (line.name().equals(JournalDirectives.DIR.name())) {
                 directory = parseDirectory(line);
-            } else if (setting != null && !concernsSentinel(setting)) {
+            } else if (setting != null && !appliesToSentinel(setting)) {
                 withoutEffect.add(line.name());
             } else if (!line.name().equals("sentinel")) {
                 used.add(line);
@@ -68,7 +68,7 @@ public record SentinelDirectives(Config config, Path directory, List<String> ign
         return new SentinelDirectives(config, directory, List.copyOf(withoutEffect));
     }
 
-    private static boolean concernsSentinel(Setting<?> setting) {
+    private static boolean appliesToSentinel(Setting<?> setting) {
         return EXTRA_SETTINGS.contains(setting)
                 || (!EXCLUDED_SETTINGS.contains(setting)
                         && SETTING_GROUPS.stream()

@@ -10,7 +10,8 @@ import java.util.List;
 /// @param tlsPort `tls-port`: the port for RESP over TLS; 0 disables it
 /// @param peerPort the RESP port that other servers use: the TLS port if it is the only one, or if servers connect
 ///     with TLS
-/// @param bind `bind`: the addresses to listen on; a leading hyphen makes an address optional, and `*` means all
+/// @param bindAddresses `bind`: the addresses to listen on; a leading hyphen makes an address optional, and `*` means
+///     all
 /// @param isProtectedMode `protected-mode`: without a password and without `bind`, only loopback is served
 /// @param ioThreads `io-threads`: the number of event loops; by default the number of cores minus one, because the
 ///     kernel's network code, the journal and replication need CPU time as well
@@ -25,7 +26,7 @@ import java.util.List;
 /// @param clientMemoryLimit `maxmemory-clients`: above this limit, the clients that use the most memory are
 ///     disconnected
 /// @param unixSocket `unixsocket`: the path of a Unix socket to listen on as well; empty for none
-/// @param unixSocketMode `unixsocketperm`: the socket's permissions; 0 for the system default
+/// @param unixSocketPermissions `unixsocketperm`: the socket's permissions; 0 for the system default
 /// @param unixSocketGroup `unixsocketgroup`: the group that owns the socket; empty for the group of the process
 @SuppressWarnings("InvalidParam") // the similar words are directives
 public record ServerConfig(
@@ -33,7 +34,7 @@ public record ServerConfig(
         int tlsPort,
         int peerPort,
 
-        List<String> bind,
+        List<String> bindAddresses,
         boolean isProtectedMode,
         int ioThreads,
         int busyPollUs,
@@ -46,7 +47,7 @@ public record ServerConfig(
         OutputLimits outputLimits,
         ClientMemory clientMemoryLimit,
         String unixSocket,
-        int unixSocketMode,
+        int unixSocketPermissions,
         String unixSocketGroup) {
     private static final int PORT_MAX = 65_535;
 
@@ -54,9 +55,9 @@ public record ServerConfig(
 
     static final Settings ALL = new Settings();
     static final Setting<Dialect> DIALECT =
-            ALL.choice("dialect", Dialect.class, Dialect.COMMON).immutableUnlessUnchanged();
+            ALL.choice("dialect", Dialect.class, Dialect.COMMON).immutableButAllowSameValue();
     static final Setting<Integer> PORT = ALL.number("port", 6379, 0, PORT_MAX);
-    static final Setting<List<String>> BIND = ALL.words("bind", ALL_ADDRESSES.toArray(new String[0]));
+    static final Setting<List<String>> BIND = ALL.wordList("bind", ALL_ADDRESSES.toArray(new String[0]));
     static final Setting<Boolean> PROTECTED_MODE = ALL.yesNo("protected-mode", true);
     static final Setting<Integer> IO_THREADS = ALL.number(
                     "io-threads", Math.clamp(Cores.USABLE_COUNT - 1, 1, 128), 1, 128)
@@ -68,9 +69,9 @@ public record ServerConfig(
     static final Setting<Integer> TIMEOUT = ALL.number("timeout", 0, 0, Integer.MAX_VALUE);
     static final Setting<Long> MAXCLIENTS = ALL.longNumber("maxclients", 10_000, 1, 0xffff_ffffL);
     static final Setting<Long> PROTO_MAX_BULK_LEN =
-            ALL.memory("proto-max-bulk-len", 512L << 20, 1L << 20, Slice.VALUE_BYTES_MAX);
+            ALL.byteSize("proto-max-bulk-len", 512L << 20, 1L << 20, Slice.VALUE_BYTES_MAX);
     static final Setting<Long> CLIENT_QUERY_BUFFER_LIMIT =
-            ALL.memory("client-query-buffer-limit", 1L << 30, 1L << 20, Long.MAX_VALUE);
+            ALL.byteSize("client-query-buffer-limit", 1L << 30, 1L << 20, Long.MAX_VALUE);
     static final Setting<OutputLimits> CLIENT_OUTPUT_BUFFER_LIMIT =
             ALL.add("client-output-buffer-limit", OutputLimits.settingType(), OutputLimits.DEFAULT);
     static final Setting<ClientMemory> MAXMEMORY_CLIENTS =
@@ -82,12 +83,12 @@ public record ServerConfig(
             ALL.text("unixsocketgroup", "").immutable();
 
     public ServerConfig {
-        bind = List.copyOf(bind);
+        bindAddresses = List.copyOf(bindAddresses);
     }
 
     /// Whether `bind` has its default: every address.
     public boolean hasDefaultBind() {
-        return bind.equals(ALL_ADDRESSES);
+        return bindAddresses.equals(ALL_ADDRESSES);
     }
 
     /// Lowers `maxclients` to the number of clients that the process can handle.

@@ -19,11 +19,11 @@ public final class Setting<T> {
     private boolean isImmutable;
     private BiPredicate<T, String> isProtectedChange = (_, _) -> false;
     private String protectionError = "can't set protected config";
-    private boolean acceptsCurrentValue;
-    private boolean isWithoutEffect;
+    private boolean allowsSettingSameValue;
+    private boolean hasNoEffect;
     private boolean isHidden;
     private boolean isOnlyInFile;
-    private boolean isRewritten = true;
+    private boolean isIncludedInRewrite = true;
     private @Nullable String unsupportedReason;
 
     Setting(String name, SettingType<T> type, T defaultValue) {
@@ -44,9 +44,9 @@ public final class Setting<T> {
     /// Makes a directive that only Redpoll has immutable, but lets CONFIG SET repeat its current value. Some tools
     /// send back everything that CONFIG GET returned. They would fail otherwise, because they do not know our
     /// directives.
-    Setting<T> immutableUnlessUnchanged() {
+    Setting<T> immutableButAllowSameValue() {
         isImmutable = true;
-        acceptsCurrentValue = true;
+        allowsSettingSameValue = true;
         return this;
     }
 
@@ -59,7 +59,7 @@ public final class Setting<T> {
     /// Like [#protectedConfig()], except for the present value and for values that match.
     ///
     /// @param refusal the error for other values
-    Setting<T> protectedUnless(Pattern harmless, String refusal) {
+    Setting<T> protectedUnlessMatches(Pattern harmless, String refusal) {
         isProtectedChange = (present, value) ->
                 !value.equals(format(present)) && !harmless.matcher(value).matches();
         protectionError = refusal;
@@ -76,7 +76,7 @@ public final class Setting<T> {
 
     /// Marks the directive as accepted and stored, but without effect here.
     Setting<T> withoutEffect() {
-        isWithoutEffect = true;
+        hasNoEffect = true;
         return this;
     }
 
@@ -93,8 +93,8 @@ public final class Setting<T> {
     }
 
     /// Makes CONFIG REWRITE leave its lines as they are, because their order matters.
-    Setting<T> notRewritten() {
-        isRewritten = false;
+    Setting<T> excludedFromRewrite() {
+        isIncludedInRewrite = false;
         return immutable();
     }
 
@@ -122,8 +122,8 @@ public final class Setting<T> {
     }
 
     /// Whether it has no effect here.
-    public boolean isWithoutEffect() {
-        return isWithoutEffect;
+    public boolean hasNoEffect() {
+        return hasNoEffect;
     }
 
     /// Whether it accepts nothing but its default.
@@ -138,15 +138,15 @@ public final class Setting<T> {
 
     /// Whether CONFIG SET may change it to this value.
     boolean isSettableTo(T currentValue, String newText) {
-        return !isImmutable || (acceptsCurrentValue && format(currentValue).equals(newText));
+        return !isImmutable || (allowsSettingSameValue && format(currentValue).equals(newText));
     }
 
     boolean isHidden() {
         return isHidden;
     }
 
-    boolean isRewritten() {
-        return isRewritten;
+    boolean isIncludedInRewrite() {
+        return isIncludedInRewrite;
     }
 
     boolean isOnlyInFile() {

@@ -86,7 +86,7 @@ interface SettingType<T> {
     }
 
     /// A number of bytes, with a unit or without: `k` is 1000 and `kb` 1024.
-    static SettingType<Long> memory(long min, long max) {
+    static SettingType<Long> byteSize(long min, long max) {
         return new SettingType<>() {
             @Override
             public Long parse(List<String> words) throws ConfigException {
@@ -110,7 +110,7 @@ interface SettingType<T> {
     }
 
     /// Several words, as a list.
-    static SettingType<List<String>> words() {
+    static SettingType<List<String>> wordList() {
         return new SettingType<>() {
             @Override
             public List<String> parse(List<String> words) {

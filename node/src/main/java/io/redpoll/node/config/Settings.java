@@ -52,8 +52,8 @@ public final class Settings {
     }
 
     /// A number of bytes, with or without a unit.
-    public Setting<Long> memory(String name, long defaultValue, long min, long max) {
-        return add(name, SettingType.memory(min, max), defaultValue);
+    public Setting<Long> byteSize(String name, long defaultValue, long min, long max) {
+        return add(name, SettingType.byteSize(min, max), defaultValue);
     }
 
     /// Any text.
@@ -62,8 +62,8 @@ public final class Settings {
     }
 
     /// Several words.
-    public Setting<List<String>> words(String name, String... defaultValue) {
-        return add(name, SettingType.words(), List.of(defaultValue));
+    public Setting<List<String>> wordList(String name, String... defaultValue) {
+        return add(name, SettingType.wordList(), List.of(defaultValue));
     }
 
     /// One of an enum's constants.
@@ -82,7 +82,7 @@ public final class Settings {
     }
 
     /// Several `host:port`.
-    public Setting<List<HostAndPort>> hostsAndPorts(String name) {
+    public Setting<List<HostAndPort>> hostAndPortList(String name) {
         return add(name, AddressValues.addressListType(), List.of());
     }
 

@@ -8,14 +8,14 @@ package io.redpoll.node.config;
 /// @param durability `strict-durability`: whether these nodes must have the write on disk or only in memory
 /// @param readMode `strict-reads`: how a master makes sure that no other master has replaced it
 /// @param isAppendOnly `appendonly`
-/// @param isEvicting whether keys may be deleted when memory is short
+/// @param mayEvictKeys whether keys may be deleted when memory is short
 public record StrictConfig(
         Mode mode,
         int requiredReplicas,
         Durability durability,
         Reads readMode,
         boolean isAppendOnly,
-        boolean isEvicting) {
+        boolean mayEvictKeys) {
     static final Settings ALL = new Settings();
     static final Setting<Mode> REPLICATION_MODE = ALL.choice("replication-mode", Mode.class, Mode.ASYNC);
     static final Setting<Integer> STRICT_REPLICAS = ALL.number("strict-replicas", 1, 1, 16);
@@ -83,7 +83,7 @@ public record StrictConfig(
             throw new ConfigException(
                     "replication-mode", "replication-mode strict needs appendonly yes or strict-durability memory");
         }
-        if (isStrict() && isEvicting) {
+        if (isStrict() && mayEvictKeys) {
             throw new ConfigException(
                     "replication-mode",
                     "replication-mode strict needs maxmemory-policy noeviction: eviction deletes acknowledged writes");

@@ -15,11 +15,11 @@ import java.util.regex.Pattern;
 
 /// The directives of a [TlsConfig]. Relative paths are resolved against `dir`.
 public final class TlsDirectives {
-    private static final List<String> VERSIONS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
-    private static final List<String> VERSIONS_BY_DEFAULT = List.of("TLSv1.2", "TLSv1.3");
+    private static final List<String> PROTOCOL_VERSIONS = List.of("TLSv1", "TLSv1.1", "TLSv1.2", "TLSv1.3");
+    private static final List<String> DEFAULT_PROTOCOL_VERSIONS = List.of("TLSv1.2", "TLSv1.3");
 
     /// Empty, or a path such as `tls/ca.crt`, `server.key.2` or `/run/secrets/tls_cert`.
-    private static final Pattern PEM_PATH =
+    private static final Pattern PEM_PATH_PATTERN =
             Pattern.compile("(?i)|(.*[/._-])?(pem|crt|cert?|key|ca)|.*\\.(pem|crt|cert?|key)[._-][^/]{1,255}");
 
     static final Settings ALL = new Settings();
@@ -110,7 +110,7 @@ public final class TlsDirectives {
     }
 
     /// Refuses a CONFIG REWRITE if the next start would combine settings or files that do not work together.
-    public static void checkNextStart(Config next, TlsContext tls) throws ConfigException {
+    public static void requireValidAfterRestart(Config next, TlsContext tls) throws ConfigException {
         try {
             tls.validate(of(next));
         } catch (TlsException e) {
@@ -119,7 +119,7 @@ public final class TlsDirectives {
     }
 
     /// Refuses settings with which the metrics port would fail at the next start.
-    public static void checkHttps(TlsConfig settings) throws ConfigException {
+    public static void requireValidForMetricsPort(TlsConfig settings) throws ConfigException {
         try {
             HttpsContext.of(settings);
         } catch (IOException e) {
@@ -138,10 +138,10 @@ public final class TlsDirectives {
 
     private static List<String> parseVersions(String words) {
         if (words.isBlank()) {
-            return VERSIONS_BY_DEFAULT;
+            return DEFAULT_PROTOCOL_VERSIONS;
         }
         var wanted = List.of(Ascii.toLowerCase(words.trim()).split(" +", -1));
-        return VERSIONS.stream()
+        return PROTOCOL_VERSIONS.stream()
                 .filter(version -> wanted.contains(Ascii.toLowerCase(version)))
                 .toList();
     }
@@ -151,7 +151,7 @@ public final class TlsDirectives {
     private static Setting<String> declarePemFile(String name) {
         var refusal = "Unable to update TLS configuration. " + name
                 + " must end in .pem, .crt or .key, unless enable-protected-configs is on";
-        return ALL.add(name, pathType(), "").protectedUnless(PEM_PATH, refusal);
+        return ALL.add(name, pathType(), "").protectedUnlessMatches(PEM_PATH_PATTERN, refusal);
     }
 
     private static SettingType<String> pathType() {
@@ -171,7 +171,7 @@ public final class TlsDirectives {
         return SettingType.of(
                 words -> {
                     for (var word : words.trim().split(" +", -1)) {
-                        if (!word.isEmpty() && VERSIONS.stream().noneMatch(word::equalsIgnoreCase)) {
+                        if (!word.isEmpty() && PROTOCOL_VERSIONS.stream().noneMatch(word::equalsIgnoreCase)) {
                             throw new ConfigException(
                                     "Invalid tls-protocols specified. Use a combination of TLSv1, TLSv1.1, TLSv1.2 and"
                                             + " TLSv1.3.");

@@ -61,7 +61,7 @@ final class CommandJournaller {
     /// @param address the address of the request as received in RESP; 0 for an inline command
     /// @return the position of the record's end; 0 if nothing was appended (yet)
     long recordCall(Call call, int db, int slot, long address, int length) {
-        if (call.skipsJournal() || !journal.isActive()) {
+        if (call.skipsJournal() || !journal.isRecording()) {
             return 0;
         }
         if (call.recordedCommandCount() > 0) {
@@ -97,7 +97,7 @@ final class CommandJournaller {
     /// @return the same as [#recordCall]
     long recordKeyContents(
             Call call, CommandException failure, KeyPositions keys, Predicate<Slice> isLocked, int db, int slot) {
-        if (!journal.isActive()) {
+        if (!journal.isRecording()) {
             return 0;
         }
         if (keys.count() == 0) {
@@ -134,7 +134,7 @@ final class CommandJournaller {
 
     /// Records that a key was removed, by expiry or eviction.
     void recordRemoval(int db, Slice key) {
-        if (!journal.isActive()) {
+        if (!journal.isRecording()) {
             return;
         }
         commandBuffer.clear();
@@ -146,7 +146,7 @@ final class CommandJournaller {
 
     /// Records that expired fields of a hash were removed.
     void recordRemoval(int db, Slice key, FieldNames fields) {
-        if (!journal.isActive()) {
+        if (!journal.isRecording()) {
             return;
         }
         commandBuffer.clear();
@@ -161,7 +161,7 @@ final class CommandJournaller {
 
     /// Records that bytes of a string were overwritten.
     void recordSetRange(int db, Slice key, int offset, Slice bytes) {
-        if (!journal.isActive()) {
+        if (!journal.isRecording()) {
             return;
         }
         commandBuffer.clear();

@@ -87,14 +87,14 @@ public final class CommandLogs {
 
         static Limits of(MonitoringConfig settings) {
             return new Limits(
-                    saturatedMultiply(unlimitedIfNegative(settings.slowThresholdUs()), 1000),
-                    unlimitedIfNegative(settings.largeRequestBytes()),
-                    unlimitedIfNegative(settings.largeReplyBytes()),
+                    saturatedMultiply(unlimitedIfNegative(settings.slowLogThresholdUs()), 1000),
+                    unlimitedIfNegative(settings.largeRequestThresholdBytes()),
+                    unlimitedIfNegative(settings.largeReplyThresholdBytes()),
                     settings.latencyThresholdMs() == 0
                             ? Long.MAX_VALUE
                             : saturatedMultiply(settings.latencyThresholdMs(), 1_000_000),
                     settings.tracksLatency(),
-                    settings.slowEntriesMax(),
+                    settings.slowLogEntriesMax(),
                     settings.largeRequestEntriesMax(),
                     settings.largeReplyEntriesMax());
         }

@@ -235,7 +235,7 @@ final class CommandTimer {
         boolean track =
                 limits.tracksLatency() && (last == null || !last.session().isWaiting());
         counters.clearIfReset();
-        counters.commandsRun += count;
+        counters.processedCommands += count;
         boolean isBlocked = last != null && last.session().waiting() instanceof KeyWait;
         for (int i = 0; i < count; i++) {
             if (isBlocked) {

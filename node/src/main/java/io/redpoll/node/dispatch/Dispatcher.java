@@ -446,7 +446,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             timer.countRejection(command);
         }
         if (!error.isCountedInStats()) {
-            allCounters.error(error.code());
+            allCounters.countErrorReply(error.code());
         }
         session.reply().truncate(replyStart);
         var transaction = session.transaction();

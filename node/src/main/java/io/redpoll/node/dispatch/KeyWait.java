@@ -375,7 +375,7 @@ final class KeyWait implements Waiting {
         }
         leaveQueues();
         if (error != null) {
-            counters.error(error.code());
+            counters.countErrorReply(error.code());
         }
         var text = error == null
                 ? null

@@ -34,7 +34,7 @@ final class MemoryBackPressure {
                     || MemoryCeiling.PROCESS.unreservedRoomBytes() < 0
                     || evictionLimit.isFarExceeded();
         }
-        shortageDurationMs = SHORTAGE_TIMER.update(isMemoryShort, nowMs);
+        shortageDurationMs = SHORTAGE_TIMER.updateAndMeasureMs(isMemoryShort, nowMs);
     }
 
     boolean isMemoryShort() {

@@ -184,7 +184,7 @@ final class ScriptDispatcher implements ScriptCalls {
         try {
             runCommand(arguments, count);
         } catch (CommandException e) {
-            counters.error(e.code());
+            counters.countErrorReply(e.code());
             throw e;
         }
     }

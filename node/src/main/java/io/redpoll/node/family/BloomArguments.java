@@ -43,13 +43,14 @@ final class BloomArguments {
         if (!isScaling && expansion > 0) {
             throw new CommandException("Nonscaling filters cannot expand");
         }
-        return new BloomConfig(errorRate, capacity, !isScaling ? 0 : expansion < 0 ? defaults.expansion() : expansion);
+        return new BloomConfig(
+                errorRate, capacity, !isScaling ? 0 : expansion < 0 ? defaults.expansionFactor() : expansion);
     }
 
     static Insert parseInsert(Call call, BloomConfig defaults) {
         double errorRate = defaults.errorRate();
         long capacity = defaults.capacity();
-        long expansion = defaults.expansion();
+        long expansion = defaults.expansionFactor();
         boolean isScaling = true;
         boolean mayCreate = true;
         var options = call.optionsFrom(2);

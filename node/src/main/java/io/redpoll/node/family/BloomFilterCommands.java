@@ -204,7 +204,7 @@ public final class BloomFilterCommands implements Family {
     }
 
     private static BloomLayout layoutFor(BloomConfig parameters) {
-        var layout = BloomLayout.of(parameters.capacity(), parameters.errorRate(), parameters.expansion());
+        var layout = BloomLayout.of(parameters.capacity(), parameters.errorRate(), parameters.expansionFactor());
         if (layout == null) {
             throw CommandException.error("could not create filter");
         }
@@ -222,7 +222,7 @@ public final class BloomFilterCommands implements Family {
 
     /// Journals a BF.RESERVE with all parameters, because the node that replays it may have other defaults.
     private static void journalCreation(Call call, BloomConfig parameters) {
-        boolean isScaling = parameters.expansion() > 0;
+        boolean isScaling = parameters.expansionFactor() > 0;
         var record = call.journalAs(isScaling ? 6 : 5);
         record.bulk("BF.RESERVE");
         record.bulk(call.at(1));
@@ -230,7 +230,7 @@ public final class BloomFilterCommands implements Family {
         record.bulk(parameters.capacity());
         if (isScaling) {
             record.bulk("EXPANSION");
-            record.bulk(parameters.expansion());
+            record.bulk(parameters.expansionFactor());
         } else {
             record.bulk("NONSCALING");
         }

@@ -187,7 +187,7 @@ public final class HotKeysCommands implements Family {
             call.reply().nil();
             return;
         }
-        last.end();
+        last.stopSearch();
         call.reply().ok();
     }
 
@@ -241,41 +241,41 @@ public final class HotKeysCommands implements Family {
                 writeField(
                         reply,
                         "sampled-commands-selected-slots-us",
-                        toMicros(found.sampledCost().ns()));
+                        toMicros(found.sampledCost().durationNs()));
                 count++;
             }
             writeField(
                     reply,
                     "all-commands-selected-slots-us",
-                    toMicros(found.selectedSlotsCost().ns()));
+                    toMicros(found.selectedSlotsCost().durationNs()));
             count++;
         }
         writeField(
-                reply, "all-commands-all-slots-us", toMicros(found.totalCost().ns()));
+                reply, "all-commands-all-slots-us", toMicros(found.totalCost().durationNs()));
         if (wanted.slots() != null) {
             if (wanted.sampleRatio() > 1) {
                 writeField(
                         reply,
                         "net-bytes-sampled-commands-selected-slots",
-                        found.sampledCost().bytes());
+                        found.sampledCost().networkBytes());
                 count++;
             }
             writeField(
                     reply,
                     "net-bytes-all-commands-selected-slots",
-                    found.selectedSlotsCost().bytes());
+                    found.selectedSlotsCost().networkBytes());
             count++;
         }
-        writeField(reply, "net-bytes-all-commands-all-slots", found.totalCost().bytes());
-        writeField(reply, "collection-start-time-unix-ms", found.startedMs());
-        writeField(reply, "collection-duration-ms", found.tookMs());
+        writeField(reply, "net-bytes-all-commands-all-slots", found.totalCost().networkBytes());
+        writeField(reply, "collection-start-time-unix-ms", found.startedAtMs());
+        writeField(reply, "collection-duration-ms", found.durationMs());
         if (wanted.ranksByTime()) {
             writeField(reply, "total-cpu-time-user-ms", found.cpuTime().userMs());
             writeField(reply, "total-cpu-time-sys-ms", found.cpuTime().systemMs());
             count += 2;
         }
         if (wanted.ranksByBytes()) {
-            writeField(reply, "total-net-bytes", found.totalCost().bytes());
+            writeField(reply, "total-net-bytes", found.totalCost().networkBytes());
             count++;
         }
         if (wanted.ranksByTime()) {

@@ -186,7 +186,7 @@ public final class LatencyCommands implements Family {
     private static void write(LatencyHistogram latency, Call call) {
         var reply = call.reply();
         var levels = new ArrayList<Long>();
-        latency.forEachPowerOfTwo((us, count) -> {
+        latency.forEachCumulativeBucket((us, count) -> {
             levels.add(us);
             levels.add(count);
         });

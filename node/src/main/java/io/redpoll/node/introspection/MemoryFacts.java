@@ -100,8 +100,10 @@ public final class MemoryFacts {
                 ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
                 journal.memoryBytes(),
                 Math.max(0, PlatformDependent.usedDirectMemory()),
-                journal.isActive() ? journal.end() - journal.backlogStart() : 0,
-                journal.isActive() && journal.file().hasFile() ? journal.file().lagBytes() : 0,
+                journal.isRecording() ? journal.end() - journal.backlogStart() : 0,
+                journal.isRecording() && journal.file().hasFile()
+                        ? journal.file().lagBytes()
+                        : 0,
                 clients,
                 keys,
                 tables);

@@ -44,15 +44,15 @@ public final class MemorySection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         var now = memoryFacts.currentUsage();
-        to.bytesWithHuman("used_memory", now.usedBytes())
-                .bytesWithHuman("used_memory_rss", now.residentBytes())
-                .bytesWithHuman("used_memory_peak", now.peakBytes())
+        to.bytesAndHumanLines("used_memory", now.usedBytes())
+                .bytesAndHumanLines("used_memory_rss", now.residentBytes())
+                .bytesAndHumanLines("used_memory_peak", now.peakBytes())
                 .percentLine("used_memory_peak_perc", now.usedBytes(), now.peakBytes())
                 .line("used_memory_overhead", now.overheadBytes())
                 .line("used_memory_startup", now.startupBytes())
                 .line("used_memory_dataset", now.datasetBytes())
                 .percentLine("used_memory_dataset_perc", now.datasetBytes(), now.usedSinceStartupBytes())
-                .bytesWithHuman("used_memory_heap", now.heapBytes())
+                .bytesAndHumanLines("used_memory_heap", now.heapBytes())
                 .line("used_memory_journal", now.journalBytes())
                 .line("used_memory_buffers", now.bufferBytes())
                 .line("used_memory_jvm", now.jvmOverheadBytes())
@@ -60,13 +60,13 @@ public final class MemorySection implements InfoSection {
                 .line("allocator_active", now.reservedBytes())
                 .line("allocator_resident", now.reservedBytes() - Swap.PROCESS.swappedBytes())
                 .line("allocator_swapped", Swap.PROCESS.swappedBytes())
-                .bytesWithHuman("total_system_memory", MemoryFacts.totalSystemBytes());
+                .bytesAndHumanLines("total_system_memory", MemoryFacts.totalSystemBytes());
         to.line("mem_ceiling", MemoryCeiling.PROCESS.bytes());
         for (var owner : HeapBudget.values()) {
             to.line("mem_heap_" + Ascii.toLowerCase(owner.name()), owner.usedBytes());
         }
         writeScripts(to);
-        to.bytesWithHuman("maxmemory", config.maxmemoryBytes())
+        to.bytesAndHumanLines("maxmemory", config.maxmemoryBytes())
                 .line(
                         "maxmemory_policy",
                         Ascii.toLowerCase(config.policy().name()).replace('_', '-'));
@@ -94,9 +94,9 @@ public final class MemorySection implements InfoSection {
                 .line("number_of_functions", functions.functionCount())
                 .line("number_of_libraries", functions.libraryCount())
                 .line("used_memory_vm_functions", 0)
-                .bytesWithHuman("used_memory_vm_total", 0)
+                .bytesAndHumanLines("used_memory_vm_total", 0)
                 .line("used_memory_functions", functionBytes)
-                .bytesWithHuman("used_memory_scripts", scripts.heapBytes() + functionBytes);
+                .bytesAndHumanLines("used_memory_scripts", scripts.heapBytes() + functionBytes);
     }
 
     /// The fragmentation fields leave out the JVM's own memory, because monitoring tools warn if these values are high.

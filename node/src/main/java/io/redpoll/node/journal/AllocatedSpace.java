@@ -30,7 +30,7 @@ final class AllocatedSpace implements Disk.Space {
     private final Path directory;
     private int fileDescriptor = NO_DESCRIPTOR;
     private long allocatedBytes;
-    private boolean isUnsupported;
+    private boolean isAllocationUnsupported;
 
     AllocatedSpace(Path directory) {
         this.directory = directory;
@@ -51,7 +51,7 @@ final class AllocatedSpace implements Disk.Space {
 
     @Override
     public boolean resize(long bytes) {
-        if (isUnsupported || bytes == allocatedBytes) {
+        if (isAllocationUnsupported || bytes == allocatedBytes) {
             return true;
         }
         try {
@@ -62,10 +62,10 @@ final class AllocatedSpace implements Disk.Space {
             }
             allocatedBytes = bytes;
         } catch (IOException e) {
-            if (DiskFullException.isReportedBy(e)) {
+            if (DiskFullException.indicatesFullDisk(e)) {
                 return false;
             }
-            isUnsupported = true;
+            isAllocationUnsupported = true;
             close();
             LOG.log(
                     Level.WARNING,

@@ -116,14 +116,14 @@ record Annotation(String kind, Map<String, String> values) {
     }
 
     static String historyLine(EpochTable.Start start) {
-        return epochLine(KIND_HISTORY, start.epoch(), start.offset(), start.coordinator());
+        return formatEpochLine(KIND_HISTORY, start.epoch(), start.offset(), start.coordinator());
     }
 
-    static String epochStartLine(long epoch, long offset, String coordinator) {
-        return epochLine(KIND_EPOCH, epoch, offset, coordinator);
+    static String epochRecordLine(long epoch, long offset, String coordinator) {
+        return formatEpochLine(KIND_EPOCH, epoch, offset, coordinator);
     }
 
-    private static String epochLine(String kind, long epoch, long offset, String coordinator) {
+    private static String formatEpochLine(String kind, long epoch, long offset, String coordinator) {
         return LINE_PREFIX + kind + " epoch=" + epoch + " offset=" + offset + " by="
                 + URLEncoder.encode(coordinator, StandardCharsets.UTF_8) + "\r\n";
     }

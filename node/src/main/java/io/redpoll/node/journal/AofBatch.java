@@ -18,7 +18,7 @@ final class AofBatch {
     static final int BYTES_MAX = 256 << 10;
 
     private static final int COPIED_PAYLOAD_BYTES_MAX = BYTES_MAX / 2;
-    private static final int ANNOTATION_GAP_BYTES = 160;
+    private static final int ANNOTATION_RESERVED_BYTES = 160;
 
     /// The most bytes that are written in addition to one payload: SELECT, MULTI and EXEC, or an epoch annotation, plus
     /// a timestamp line.
@@ -36,7 +36,7 @@ final class AofBatch {
     private long epoch;
     private long timestampSeconds;
     private long writtenTimestampSeconds;
-    private int writeOffset = ANNOTATION_GAP_BYTES;
+    private int writeOffset = ANNOTATION_RESERVED_BYTES;
     private int selectedDb = NO_DB;
 
     private @Nullable ByteBuffer largePayload;
@@ -51,7 +51,7 @@ final class AofBatch {
     }
 
     boolean isEmpty() {
-        return writeOffset == ANNOTATION_GAP_BYTES && largePayload == null;
+        return writeOffset == ANNOTATION_RESERVED_BYTES && largePayload == null;
     }
 
     /// Resets the state for a new file, so that the selected database and the timestamp are written again.
@@ -97,7 +97,7 @@ final class AofBatch {
         if ((flags & Frame.FLAG_EPOCH) != 0) {
             var begun = Frame.parseEpochStart(frame, position);
             epoch = begun.epoch();
-            put(toLatin1(Annotation.epochStartLine(epoch, position, begun.coordinator())));
+            put(toLatin1(Annotation.epochRecordLine(epoch, position, begun.coordinator())));
         } else if ((flags & Frame.FLAG_NOOP) != 0) {
             put(toLatin1(Annotation.noopLine(position, length)));
         } else {
@@ -153,7 +153,7 @@ final class AofBatch {
 
     private long contentBytes() {
         var middle = largePayload;
-        return (long) writeOffset - ANNOTATION_GAP_BYTES + (middle == null ? 0 : middle.remaining());
+        return (long) writeOffset - ANNOTATION_RESERVED_BYTES + (middle == null ? 0 : middle.remaining());
     }
 
     private String annotationLine() {
@@ -175,23 +175,23 @@ final class AofBatch {
         var line = annotationLine();
         checksum.startAfter(previousCrc).add(line);
         if (middle == null) {
-            checksum.add(bufferSlice(ANNOTATION_GAP_BYTES, writeOffset));
+            checksum.add(bufferSlice(ANNOTATION_RESERVED_BYTES, writeOffset));
         } else {
-            checksum.add(bufferSlice(ANNOTATION_GAP_BYTES, largePayloadOffset))
+            checksum.add(bufferSlice(ANNOTATION_RESERVED_BYTES, largePayloadOffset))
                     .add(middle.duplicate())
                     .add(bufferSlice(largePayloadOffset, writeOffset));
         }
         int crc = checksum.value();
         var head = toLatin1(line + "crc=" + AnnotationChecksum.toHex(crc) + "\r\n");
-        Memory.copy(head, 0, bufferAddress + ANNOTATION_GAP_BYTES - head.length, head.length);
+        Memory.copy(head, 0, bufferAddress + ANNOTATION_RESERVED_BYTES - head.length, head.length);
         if (middle == null) {
-            writeAll(file, bufferSlice(ANNOTATION_GAP_BYTES - head.length, writeOffset), fullDiskHandler);
+            writeAll(file, bufferSlice(ANNOTATION_RESERVED_BYTES - head.length, writeOffset), fullDiskHandler);
         } else {
-            writeAll(file, bufferSlice(ANNOTATION_GAP_BYTES - head.length, largePayloadOffset), fullDiskHandler);
+            writeAll(file, bufferSlice(ANNOTATION_RESERVED_BYTES - head.length, largePayloadOffset), fullDiskHandler);
             writeAll(file, middle, fullDiskHandler);
             writeAll(file, bufferSlice(largePayloadOffset, writeOffset), fullDiskHandler);
         }
-        writeOffset = ANNOTATION_GAP_BYTES;
+        writeOffset = ANNOTATION_RESERVED_BYTES;
         largePayload = null;
         return crc;
     }

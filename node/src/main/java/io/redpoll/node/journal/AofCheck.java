@@ -12,27 +12,28 @@ public final class AofCheck {
     /// The result of the check.
     ///
     /// @param commandCount the number of commands that were read, not counting the snapshot at the beginning
-    /// @param incrementCount the number of increments (files of commands)
+    /// @param incrementalFileCount the number of increments (files of commands)
     /// @param lastEpoch the newest epoch in the log; 0 for none
-    /// @param verifiedEnd the position up to which the log is unchanged since it was written; everything before it
-    ///     can be copied ([AofTruncatedCopy])
+    /// @param verifiedEndPosition the position up to which the log is unchanged since it was written; everything
+    ///     before it can be copied ([AofTruncatedCopy])
     /// @param isEdited whether the log can be loaded, but differs from what the journal wrote
-    /// @param tornBytes the size of an incomplete record at the end of the log; it is cut off when a node starts
+    /// @param tornTailBytes the size of an incomplete record at the end of the log; it is cut off when a node
+    ///     starts
     /// @param problems messages, each naming a file and a byte offset; empty if the log is intact
     public record Found(
             long commandCount,
-            int incrementCount,
+            int incrementalFileCount,
             long lastEpoch,
-            long verifiedEnd,
+            long verifiedEndPosition,
             boolean isEdited,
-            long tornBytes,
+            long tornTailBytes,
             List<String> problems) {}
 
     /// Reads all files.
     ///
     /// @param sink receives the content of the log
     /// @throws IOException if the manifest cannot be read; damage in the log is in the result instead
-    public static Found run(JournalConfig config, Disk disk, CommandSink sink) throws IOException {
+    public static Found checkAllFiles(JournalConfig config, Disk disk, CommandSink sink) throws IOException {
         Manifest manifest;
         try {
             manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
@@ -46,7 +47,7 @@ public final class AofCheck {
         var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
         var problems = walk.warnings();
         try {
-            walk.run();
+            walk.readAllFiles();
         } catch (IOException damaged) {
             problems.add(String.valueOf(damaged.getMessage()));
         }
@@ -59,7 +60,7 @@ public final class AofCheck {
                 walk.commandCount(),
                 manifest.increments().size(),
                 walk.lastEpoch(),
-                torn == null ? walk.verifiedEnd() : walk.position(),
+                torn == null ? walk.verifiedEndPosition() : walk.position(),
                 walk.isEdited(),
                 torn == null ? 0 : torn.tornBytes(),
                 List.copyOf(problems));

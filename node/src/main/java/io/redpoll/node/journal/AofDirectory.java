@@ -21,10 +21,10 @@ final class AofDirectory {
     private final AtomicLong closedFileBytes = new AtomicLong();
 
     /// The increments that wait for their base.
-    private final List<Manifest.Entry> unlistedIncrements = new ArrayList<>();
+    private final List<Manifest.Entry> incrementsAwaitingBase = new ArrayList<>();
 
     private volatile Manifest manifest = Manifest.EMPTY;
-    private volatile boolean isComplete;
+    private volatile boolean containsAllData;
 
     /// @param fileNamePrefix `appendfilename`
     AofDirectory(Disk disk, Path directory, String fileNamePrefix) {
@@ -34,20 +34,20 @@ final class AofDirectory {
     }
 
     /// Deletes the temporary and the outdated files. The others stay until the first base is installed.
-    synchronized void open(Manifest found) throws IOException {
+    synchronized void openAndDeleteStaleFiles(Manifest found) throws IOException {
         for (var name : disk.list(directory)) {
             if (name.startsWith(Manifest.TEMPORARY_PREFIX + fileNamePrefix)
                     || name.startsWith(Manifest.TEMPORARY_PREFIX.repeat(2) + fileNamePrefix)) {
                 disk.delete(directory.resolve(name));
             }
         }
-        manifest = found.deleteHistoryFiles(disk, directory, fileNamePrefix);
+        manifest = found.deleteObsoleteFiles(disk, directory, fileNamePrefix);
     }
 
-    /// Like [#open(Manifest)], for files from which the present data was loaded.
-    synchronized void openComplete(Manifest loaded) throws IOException {
-        open(loaded);
-        isComplete = true;
+    /// Like [#openAndDeleteStaleFiles(Manifest)], for files from which the present data was loaded.
+    synchronized void openLoadedFiles(Manifest loaded) throws IOException {
+        openAndDeleteStaleFiles(loaded);
+        containsAllData = true;
         var base = manifest.base();
         closedFileBytes.set(bytesOf(manifest.increments()) + (base == null ? 0 : disk.size(pathOf(base))));
     }
@@ -55,7 +55,7 @@ final class AofDirectory {
     /// Opens the last increment for appending.
     ///
     /// @param crc the checksum that its next annotation continues
-    synchronized IncrementalAofFile reopenLast(int crc) throws IOException {
+    synchronized IncrementalAofFile reopenLastIncrement(int crc) throws IOException {
         var increment =
                 IncrementalAofFile.reopen(disk, directory, manifest.increments().getLast(), crc);
         closedFileBytes.addAndGet(-increment.fileBytes());
@@ -63,12 +63,12 @@ final class AofDirectory {
     }
 
     /// Whether the files that the manifest lists have all data, so that new increments continue them.
-    boolean isComplete() {
-        return isComplete;
+    boolean containsAllData() {
+        return containsAllData;
     }
 
-    void markIncomplete() {
-        isComplete = false;
+    void markDataIncomplete() {
+        containsAllData = false;
     }
 
     /// The size of all files except the increment that is being written.
@@ -86,21 +86,21 @@ final class AofDirectory {
     }
 
     synchronized Manifest.Entry nextIncrement() {
-        return unlistedIncrements.isEmpty()
+        return incrementsAwaitingBase.isEmpty()
                 ? manifest.nextIncrement(fileNamePrefix)
-                : Manifest.incrementOf(
-                        fileNamePrefix, unlistedIncrements.getLast().sequence() + 1);
+                : Manifest.incrementWithSequence(
+                        fileNamePrefix, incrementsAwaitingBase.getLast().sequence() + 1);
     }
 
     /// Adds an increment that was created under its temporary name. If the files are complete, it is valid after
     /// [#saveManifest()].
     synchronized void addIncrement(Manifest.Entry increment) throws IOException {
-        if (isComplete) {
+        if (containsAllData) {
             disk.rename(temporaryPathOf(increment), pathOf(increment));
             disk.syncDirectory(directory);
             manifest = manifest.withIncrement(increment);
         } else {
-            unlistedIncrements.add(increment);
+            incrementsAwaitingBase.add(increment);
         }
     }
 
@@ -110,20 +110,20 @@ final class AofDirectory {
         return manifest;
     }
 
-    synchronized void deleteUnlistedIncrements() throws IOException {
-        deleteUnlistedIncrements(unlistedIncrements.size());
+    synchronized void deleteIncrementsAwaitingBase() throws IOException {
+        deleteIncrementsAwaitingBase(incrementsAwaitingBase.size());
     }
 
-    private void deleteUnlistedIncrements(int count) throws IOException {
-        for (var entry : unlistedIncrements.subList(0, count)) {
+    private void deleteIncrementsAwaitingBase(int count) throws IOException {
+        for (var entry : incrementsAwaitingBase.subList(0, count)) {
             disk.delete(temporaryPathOf(entry));
         }
-        unlistedIncrements.subList(0, count).clear();
+        incrementsAwaitingBase.subList(0, count).clear();
     }
 
     /// Writes the manifest with the base of a rewrite under a temporary name. If that fails, nothing has changed.
     synchronized Manifest prepareManifest(BaseRewrite rewrite) throws IOException {
-        var increments = isComplete ? manifest.increments() : unlistedIncrements;
+        var increments = containsAllData ? manifest.increments() : incrementsAwaitingBase;
         var next = manifest.withNewBase(
                 manifest.nextBase(fileNamePrefix, rewrite.isRdb()),
                 increments.subList(increments.indexOf(rewrite.firstIncrement()), increments.size()));
@@ -137,25 +137,25 @@ final class AofDirectory {
     /// @param next the result of [#prepareManifest(BaseRewrite)]
     synchronized void installBase(BaseRewrite rewrite, Manifest next) throws IOException {
         disk.rename(rewrite.temporaryPath(), pathOf(Objects.requireNonNull(next.base())));
-        if (!isComplete) {
-            deleteUnlistedIncrements(unlistedIncrements.indexOf(rewrite.firstIncrement()));
-            for (var entry : unlistedIncrements) {
+        if (!containsAllData) {
+            deleteIncrementsAwaitingBase(incrementsAwaitingBase.indexOf(rewrite.firstIncrement()));
+            for (var entry : incrementsAwaitingBase) {
                 disk.rename(temporaryPathOf(entry), pathOf(entry));
             }
-            unlistedIncrements.clear();
+            incrementsAwaitingBase.clear();
         }
         disk.syncDirectory(directory);
         disk.rename(preparedManifestPath(), directory.resolve(Manifest.fileNameFor(fileNamePrefix)));
         disk.syncDirectory(directory);
-        isComplete = true;
-        manifest = next.deleteHistoryFiles(disk, directory, fileNamePrefix);
+        containsAllData = true;
+        manifest = next.deleteObsoleteFiles(disk, directory, fileNamePrefix);
         closedFileBytes.set(rewrite.writtenBytes()
                 + bytesOf(next.increments().subList(0, next.increments().size() - 1)));
     }
 
     /// Completes an [installation][#installBase] of the first base that a crash has interrupted. There is no
     /// earlier manifest then, so the files would be refused.
-    synchronized void completeFirstInstall() throws IOException {
+    synchronized void finishInterruptedBaseInstall() throws IOException {
         var valid = directory.resolve(Manifest.fileNameFor(fileNamePrefix));
         if (disk.exists(valid) || !disk.exists(preparedManifestPath())) {
             return;

@@ -22,11 +22,12 @@ public final class AofEdits {
     /// @param baseSink reads the snapshot at the beginning of the log, if there is one
     /// @return the files that had changed; empty if none had
     /// @throws JournalException if nothing was accepted, because the files cannot be read as commands
-    public static List<Path> accept(JournalConfig config, Disk disk, CommandSink baseSink) throws IOException {
+    public static List<Path> acceptEditedFiles(JournalConfig config, Disk disk, CommandSink baseSink)
+            throws IOException {
         var manifest = Manifest.readIgnoringChecksum(disk, config.appendDirectoryPath(), config.appendFileName());
-        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(baseSink)).acceptingChanges();
-        walk.run();
-        var accepted = new ArrayList<>(walk.changedFiles());
+        var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(baseSink)).acceptingEditedFiles();
+        walk.readAllFiles();
+        var accepted = new ArrayList<>(walk.editedFiles());
         for (var file : accepted) {
             markAccepted(disk, file);
         }
@@ -73,10 +74,10 @@ public final class AofEdits {
     /// What an operator can do about a file that is refused.
     static String repairAdvice(Path directory, String prefix) {
         return "Restore it from a copy, or let the node copy its data from another node. If you edited it on purpose, correct any invalid syntax and run `%s`."
-                .formatted(command(directory, prefix));
+                .formatted(acceptCommandLine(directory, prefix));
     }
 
-    static String command(Path directory, String prefix) {
+    static String acceptCommandLine(Path directory, String prefix) {
         return "cluster-cli aof accept "
                 + directory
                         .resolve(Manifest.fileNameFor(prefix))

@@ -10,7 +10,7 @@ import java.util.List;
 /// @param isEdited whether the files were edited or written by another server. They can be loaded, but their positions
 ///     mean nothing to other nodes: a replica asks for a full resynchronization, a master begins a new epoch
 ///     (newer than `lastEpoch`), and both rewrite the file
-/// @param isOutdated whether the node has run with `appendonly no` since the last record
+/// @param mayLackRecentWrites whether the node has run with `appendonly no` since the last record
 /// @param lastEpoch the newest epoch in the files, `isEdited` or not; 0 for none
 /// @param commandCount the number of commands that were passed to the sink
 /// @param truncatedBytes how many bytes of an incomplete record were cut off
@@ -21,7 +21,7 @@ public record AofLoadResult(
         long endPosition,
         EpochTable epochs,
         boolean isEdited,
-        boolean isOutdated,
+        boolean mayLackRecentWrites,
         long lastEpoch,
         long commandCount,
         long truncatedBytes,
@@ -29,13 +29,13 @@ public record AofLoadResult(
         Files files) {
 
     /// The same files as if another server had written them.
-    public AofLoadResult withoutHistory() {
+    public AofLoadResult withoutEpochHistory() {
         return new AofLoadResult(
                 hasFiles,
                 endPosition,
                 EpochTable.EMPTY,
                 true,
-                isOutdated,
+                mayLackRecentWrites,
                 0,
                 commandCount,
                 truncatedBytes,

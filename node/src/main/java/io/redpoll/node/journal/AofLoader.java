@@ -41,8 +41,8 @@ public final class AofLoader {
                     new AofLoadResult.Files(manifest, 0, false));
         }
         var walk = new AofWalk(disk, config, manifest, AofWalk.visitorFor(sink));
-        walk.run();
-        var foreignChange = walk.firstForeignChange();
+        walk.readAllFiles();
+        var foreignChange = walk.firstExternalEdit();
         if (foreignChange != null && config.verifyMode() == Verify.STRICT) {
             throw new JournalException(
                     "%s. With aof-verify strict such files are refused: restore the file from a copy, or start once with aof-verify lenient."
@@ -57,7 +57,7 @@ public final class AofLoader {
         var torn = walk.tornTail();
         if (torn != null) {
             warnings.add(truncateTornTail(torn));
-            if (walk.changedFiles().contains(torn.path())) {
+            if (walk.editedFiles().contains(torn.path())) {
                 AofEdits.markAccepted(disk, torn.path());
             }
             if (outdated) {

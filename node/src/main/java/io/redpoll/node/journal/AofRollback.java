@@ -39,7 +39,7 @@ public final class AofRollback {
         var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
         var search = CutSearch.atPosition(offset, IGNORING_SINK);
         var walk = new AofWalk(disk, config, manifest, search);
-        walk.run();
+        walk.readAllFiles();
         if (walk.tornTail() != null || walk.isEdited()) {
             throw new JournalException("%s was edited or not written to its end: it was not truncated at position %d"
                     .formatted(config.appendDirectoryPath(), offset));
@@ -82,9 +82,9 @@ public final class AofRollback {
 
     private void truncateFiles(Manifest manifest, CutSearch.Place place) throws IOException {
         var shorter = manifest.upToIncrement(place.file());
-        if (!shorter.history().isEmpty()) {
+        if (!shorter.obsoleteFiles().isEmpty()) {
             shorter.save(disk, config.appendDirectoryPath(), config.appendFileName());
-            var ignored = shorter.deleteHistoryFiles(disk, config.appendDirectoryPath(), config.appendFileName());
+            var ignored = shorter.deleteObsoleteFiles(disk, config.appendDirectoryPath(), config.appendFileName());
         }
         var path = config.appendDirectoryPath().resolve(place.file().name());
         disk.truncateAndAppend(path, place.keptBytes(), place.cutLine());

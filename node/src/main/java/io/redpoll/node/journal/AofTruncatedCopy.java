@@ -28,9 +28,9 @@ public final class AofTruncatedCopy {
     /// The result of a copy.
     ///
     /// @param endPosition the position of the first record that was left out, or the end of the log
-    /// @param isWhole whether nothing was left out
+    /// @param isWholeLog whether nothing was left out
     /// @param commandCount the number of commands that were copied after the snapshot
-    public record Made(long endPosition, boolean isWhole, long commandCount) {}
+    public record Made(long endPosition, boolean isWholeLog, long commandCount) {}
 
     /// Copies everything before a position.
     ///
@@ -38,13 +38,13 @@ public final class AofTruncatedCopy {
     /// @throws JournalException if nothing was copied, because there is no such boundary, or because data before it
     ///     is damaged or edited
     public Made copyUpToPosition(long offset) throws IOException {
-        var search = CutSearch.atIgnoringLaterDamage(offset, baseSink);
+        var search = CutSearch.atPositionIgnoringLaterDamage(offset, baseSink);
         var walk = walkSourceLog(search);
         if (search.cutPlace() == null && walk.position() != offset) {
             throw new JournalException("%s has no record that begins at position %d: nothing is copied"
                     .formatted(sourceConfig.appendDirectoryPath(), offset));
         }
-        return copy(search, walk);
+        return copyUpToCut(search, walk);
     }
 
     /// Copies all commands up to the end of the given second, using the timestamps that `aof-timestamp-enabled` adds to
@@ -61,26 +61,27 @@ public final class AofTruncatedCopy {
                     .formatted(sourceConfig.appendDirectoryPath()));
         }
         if (search.cutPlace() != null) {
-            requireUniquePosition(second, search.cutPlace());
+            requireUnambiguousTime(second, search.cutPlace());
         }
         if (search.firstTimestampSeconds() > second) {
             throw new JournalException("%s has timestamps only from %s on: there is no earlier time to stop at"
                     .formatted(
                             sourceConfig.appendDirectoryPath(), Instant.ofEpochSecond(search.firstTimestampSeconds())));
         }
-        return copy(search, walk);
+        return copyUpToCut(search, walk);
     }
 
     /// Throws if the log passes the given second more than once, because the clock was set back. Reads the rest of the
     /// log, up to any damage.
-    private void requireUniquePosition(long second, CutSearch.Place first) throws IOException {
+    private void requireUnambiguousTime(long second, CutSearch.Place first) throws IOException {
         var increments = readSourceManifest().increments();
         var rest =
                 new Manifest(null, increments.subList(increments.indexOf(first.file()), increments.size()), List.of());
         var ends = new TimestampPositions(second);
-        var walk = new AofWalk(disk, sourceConfig, rest, ends).acceptingChanges(); // it does not begin at position 0
+        var walk =
+                new AofWalk(disk, sourceConfig, rest, ends).acceptingEditedFiles(); // it does not begin at position 0
         try {
-            walk.run();
+            walk.readAllFiles();
         } catch (JournalException damaged) {
             // Damage after the first matching position does not matter.
         }
@@ -99,14 +100,14 @@ public final class AofTruncatedCopy {
     }
 
     private AofWalk walkSourceLog(CutSearch search) throws IOException {
-        requireEmpty(targetConfig.directory());
-        requireEmpty(targetConfig.appendDirectoryPath());
+        requireEmptyDirectory(targetConfig.directory());
+        requireEmptyDirectory(targetConfig.appendDirectoryPath());
         var walk = new AofWalk(disk, sourceConfig, readSourceManifest(), search);
         try {
-            walk.run();
+            walk.readAllFiles();
         } catch (JournalException e) {
-            throw new JournalException(
-                    "%s Everything before position %d is intact.".formatted(e.getMessage(), walk.verifiedEnd()));
+            throw new JournalException("%s Everything before position %d is intact."
+                    .formatted(e.getMessage(), walk.verifiedEndPosition()));
         }
         if (walk.isEdited()) {
             throw new JournalException("%s It has no valid positions; redis-check-aof can truncate such files."
@@ -120,7 +121,7 @@ public final class AofTruncatedCopy {
         return walk;
     }
 
-    private void requireEmpty(Path directory) throws IOException {
+    private void requireEmptyDirectory(Path directory) throws IOException {
         if (disk.exists(directory) && !disk.list(directory).isEmpty()) {
             throw new JournalException(directory + " is not empty: a copy needs an empty directory");
         }
@@ -136,19 +137,19 @@ public final class AofTruncatedCopy {
         return manifest;
     }
 
-    private Made copy(CutSearch search, AofWalk walk) throws IOException {
+    private Made copyUpToCut(CutSearch search, AofWalk walk) throws IOException {
         var place = search.cutPlace();
         var all = readSourceManifest();
         var kept = place == null ? all : all.upToIncrement(place.file());
         disk.createDirectories(targetConfig.appendDirectoryPath());
         if (kept.base() != null) {
-            copy(kept.base(), Long.MAX_VALUE, "");
+            copyFilePrefix(kept.base(), Long.MAX_VALUE, "");
         }
         for (var increment : kept.increments()) {
             if (place != null && increment.equals(place.file())) {
-                copy(increment, place.keptBytes(), place.cutLine());
+                copyFilePrefix(increment, place.keptBytes(), place.cutLine());
             } else {
-                copy(increment, Long.MAX_VALUE, "");
+                copyFilePrefix(increment, Long.MAX_VALUE, "");
             }
         }
         disk.syncDirectory(targetConfig.appendDirectoryPath());
@@ -158,7 +159,7 @@ public final class AofTruncatedCopy {
                 place == null ? walk.position() : place.journalPosition(), place == null, search.keptCommandCount());
     }
 
-    private void copy(Manifest.Entry file, long bytes, String lastLine) throws IOException {
+    private void copyFilePrefix(Manifest.Entry file, long bytes, String lastLine) throws IOException {
         try (var out = disk.openForAppend(targetConfig.appendDirectoryPath().resolve(file.name()))) {
             disk.copy(sourceConfig.appendDirectoryPath().resolve(file.name()), 0, bytes, out);
             out.writeAll(lastLine);

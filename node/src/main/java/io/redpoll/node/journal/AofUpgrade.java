@@ -30,8 +30,8 @@ public final class AofUpgrade {
     ///
     /// @return the old file that the base was made from; null if nothing was done
     /// @throws JournalException if there are files of a log, but no manifest
-    public @Nullable Path run() throws IOException {
-        new AofDirectory(disk, config.appendDirectoryPath(), config.appendFileName()).completeFirstInstall();
+    public @Nullable Path createBaseFromOldFiles() throws IOException {
+        new AofDirectory(disk, config.appendDirectoryPath(), config.appendFileName()).finishInterruptedBaseInstall();
         var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
         var old = config.directory().resolve(config.appendFileName());
         var moved = config.appendDirectoryPath().resolve(config.appendFileName());

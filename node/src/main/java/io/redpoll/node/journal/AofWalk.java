@@ -80,9 +80,9 @@ final class AofWalk {
     private EpochTable epochs = EpochTable.EMPTY;
     private long lastEpoch;
     private boolean isEdited;
-    private @Nullable String firstForeignChange;
-    private boolean acceptsChanges;
-    private final Set<Path> changedFiles = new LinkedHashSet<>();
+    private @Nullable String firstExternalEdit;
+    private boolean acceptsEditedFiles;
+    private final Set<Path> editedFiles = new LinkedHashSet<>();
     private long commandCount;
     private final List<String> warnings = new ArrayList<>();
     private @Nullable Torn tornTail;
@@ -96,7 +96,7 @@ final class AofWalk {
     private boolean isInBase;
     private boolean hasOurAnnotations;
     private boolean isBaseComplete;
-    private boolean hasUnannouncedRecords;
+    private boolean hasUnannotatedRecords;
 
     /// Whether it is an RDB file that [AofUpgrade] has made the base. A node without `appendonly` loads it as well.
     private boolean isCopiedRdb;
@@ -106,7 +106,7 @@ final class AofWalk {
 
     private boolean batchHasRecords;
     private int verifiedBatchCount;
-    private long verifiedEnd;
+    private long verifiedEndPosition;
     private int previousCrc;
     private int lastCrc;
     private long batchLineOffset;
@@ -120,17 +120,17 @@ final class AofWalk {
     }
 
     /// Makes the walk treat every file as if the operator had accepted it.
-    AofWalk acceptingChanges() {
-        acceptsChanges = true;
+    AofWalk acceptingEditedFiles() {
+        acceptsEditedFiles = true;
         return this;
     }
 
-    void run() throws IOException {
+    void readAllFiles() throws IOException {
         if (manifest.base() != null) {
             isInBase = true;
             readFile(manifest.base());
             isInBase = false;
-            verifiedEnd = position;
+            verifiedEndPosition = position;
         }
         for (var increment : manifest.increments()) {
             if (tornTail != null) {
@@ -154,7 +154,7 @@ final class AofWalk {
         }
         hasOurAnnotations = false;
         isBaseComplete = false;
-        hasUnannouncedRecords = false;
+        hasUnannotatedRecords = false;
         isCopiedRdb = false;
         batchAnnotation = null;
         lastCrc = 0;
@@ -192,7 +192,7 @@ final class AofWalk {
             position = Long.parseLong(mark.group(1));
             lastEpoch = Math.max(lastEpoch, Long.parseLong(mark.group(2)));
             if (end < fileBytes) {
-                refuseUnlessAccepted(end, "comes after the end of the RDB file");
+                refuseUnlessEditAccepted(end, "comes after the end of the RDB file");
             }
         }
         return end;
@@ -209,7 +209,7 @@ final class AofWalk {
                     "%s (`%s` accepts only edited commands. To load an RDB file that you edited on purpose, start once with rdbchecksum no.)"
                             .formatted(
                                     e.getMessage(),
-                                    AofEdits.command(config.appendDirectoryPath(), config.appendFileName())),
+                                    AofEdits.acceptCommandLine(config.appendDirectoryPath(), config.appendFileName())),
                     e);
         }
     }
@@ -219,7 +219,7 @@ final class AofWalk {
     }
 
     private void readRecords(long from) throws IOException {
-        var cursor = new RespCursor(fileAddress, fileBytes, visitor::argumentsNeeded);
+        var cursor = new RespCursor(fileAddress, fileBytes, visitor::argumentCountToKeep);
         long at = from;
         while (at < fileBytes && tornTail == null && !visitor.isDone(this)) {
             at = Memory.getByte(fileAddress + at) == '#' ? readComment(at) : readRecord(cursor, at);
@@ -240,13 +240,13 @@ final class AofWalk {
             return readTransaction(cursor, at, end);
         } else {
             beginRecord(at);
-            command(cursor, at);
+            deliverCommand(cursor, at);
             advancePosition(end - at);
         }
         return end;
     }
 
-    private void command(RespCursor cursor, long at) throws IOException {
+    private void deliverCommand(RespCursor cursor, long at) throws IOException {
         try {
             visitor.command(selectedDb, cursor.arguments(), cursor.argumentCount());
         } catch (IllegalArgumentException e) {
@@ -259,8 +259,8 @@ final class AofWalk {
 
     private void beginRecord(long at) {
         if (!isInBase) {
-            if (batchAnnotation == null && !hasUnannouncedRecords) {
-                hasUnannouncedRecords = true;
+            if (batchAnnotation == null && !hasUnannotatedRecords) {
+                hasUnannotatedRecords = true;
                 markEdited(at, "begins records that no annotation announced");
             }
             visitor.onRecordStart(this, fileEntry, at);
@@ -319,7 +319,7 @@ final class AofWalk {
             if (cursor.isCommand("SELECT", 2)) {
                 applySelect(cursor, command);
             } else {
-                command(cursor, command);
+                deliverCommand(cursor, command);
             }
         }
         visitor.onTransactionEnd();
@@ -369,7 +369,7 @@ final class AofWalk {
     private long handleIncompleteTail(long at) throws IOException {
         if (batchAnnotation != null) {
             long announcedEnd = batchContentOffset + batchAnnotation.numberValue("bytes");
-            if (at < announcedEnd && announcedEnd <= fileBytes && !beginsCutLine(at)) {
+            if (at < announcedEnd && announcedEnd <= fileBytes && !endsInPartialCutLine(at)) {
                 throw corruptionError(at, "begins a record that is longer than the bytes announced before it");
             }
             if (at >= announcedEnd) {
@@ -387,7 +387,7 @@ final class AofWalk {
     }
 
     /// Whether the file ends in the middle of a cut line: the power failed again while a torn end was being repaired.
-    private boolean beginsCutLine(long at) {
+    private boolean endsInPartialCutLine(long at) {
         for (int i = 0; i < CUT_LINE_PREFIX.length() && at + i < fileBytes; i++) {
             if (Memory.getByte(fileAddress + at + i) != CUT_LINE_PREFIX.charAt(i)) {
                 return i > 0 && trailingZerosOffset() <= at + i;
@@ -397,8 +397,8 @@ final class AofWalk {
     }
 
     private long markTornAt(long at) throws IOException {
-        if (batchAnnotation != null && hidesCutLine(at)) {
-            refuseUnlessAccepted(
+        if (batchAnnotation != null && hasCutLineInsideRecord(at)) {
+            refuseUnlessEditAccepted(
                     batchLineOffset,
                     "begins a batch that was cut off earlier, and whose records no longer end at the cut");
         }
@@ -409,7 +409,7 @@ final class AofWalk {
     /// Whether the batch has a cut line that was read as part of a record. A batch that was cut off announces bytes
     /// that are missing, so a damaged length in it would otherwise make all later batches look like one torn
     /// record.
-    private boolean hidesCutLine(long tornAt) {
+    private boolean hasCutLineInsideRecord(long tornAt) {
         var prefix = Annotation.cutLinePrefix(lastCrc);
         for (long at = batchContentOffset; at + prefix.length() <= fileBytes; at++) {
             if (at != tornAt
@@ -439,11 +439,11 @@ final class AofWalk {
         }
         finishBatch(fileBytes);
         if (isInBase && hasOurAnnotations && !isBaseComplete) {
-            refuseUnlessAccepted(fileBytes, "is the end of the base, which has no last line");
+            refuseUnlessEditAccepted(fileBytes, "is the end of the base, which has no last line");
         }
         if (!hasOurAnnotations && isCopiedRdb) {
-            distrustPositions(filePath + " is the copy of an RDB file, without annotations");
-        } else if (!hasOurAnnotations && !hasUnannouncedRecords && fileBytes > 0) {
+            markPositionsUnreliable(filePath + " is the copy of an RDB file, without annotations");
+        } else if (!hasOurAnnotations && !hasUnannotatedRecords && fileBytes > 0) {
             markEdited(0, "begins a file without annotations");
         }
     }
@@ -491,25 +491,25 @@ final class AofWalk {
             if (second >= 0) {
                 visitor.onTimestamp(second);
             } else if (hasOurAnnotations || Annotation.looksLikeAnnotation(textAt(at, end - at))) {
-                refuseUnlessAccepted(at, "begins an annotation that cannot be read");
+                refuseUnlessEditAccepted(at, "begins an annotation that cannot be read");
             }
             // A file of another server may have any other comment.
             return end;
         }
         switch (line.kind()) {
-            case Annotation.KIND_BATCH -> begin(line, at, end);
+            case Annotation.KIND_BATCH -> beginBatch(line, at, end);
             case Annotation.KIND_CUT -> handleCutLine(line, at, end);
             case Annotation.KIND_HISTORY -> handleHistoryLine(line, at);
             case Annotation.KIND_EPOCH -> handleEpochLine(line, at);
             case Annotation.KIND_NOOP -> handleNoopLine(line, at);
             case Annotation.KIND_BASE -> handleBaseLine(line, at);
             case Annotation.KIND_END -> handleEndLine(line, at, end);
-            default -> refuseUnlessAccepted(at, "has an annotation of an unknown kind");
+            default -> refuseUnlessEditAccepted(at, "has an annotation of an unknown kind");
         }
         return end;
     }
 
-    private void begin(Annotation line, long at, long end) throws IOException {
+    private void beginBatch(Annotation line, long at, long end) throws IOException {
         finishBatch(at);
         if (visitor.isDone(this)) {
             return;
@@ -522,12 +522,12 @@ final class AofWalk {
                 || line.numberValue("epoch") < 0) {
             throw corruptionError(at, "begins an annotation that cannot be read");
         }
-        if (hasUnannouncedRecords) {
-            refuseUnlessAccepted(at, "begins a batch after bytes that no annotation announced");
-            hasUnannouncedRecords = false;
+        if (hasUnannotatedRecords) {
+            refuseUnlessEditAccepted(at, "begins a batch after bytes that no annotation announced");
+            hasUnannotatedRecords = false;
         }
         if (offset != position) {
-            refuseUnlessAccepted(at, "goes on at position " + offset + " where " + position + " was expected");
+            refuseUnlessEditAccepted(at, "goes on at position " + offset + " where " + position + " was expected");
             position = offset;
         }
         hasOurAnnotations = true;
@@ -549,18 +549,18 @@ final class AofWalk {
         batchAnnotation = null;
         long announced = line.numberValue("bytes");
         if (end - batchContentOffset < announced) {
-            refuseUnlessAccepted(
+            refuseUnlessEditAccepted(
                     batchLineOffset,
                     "announces " + announced + " bytes, but " + (end - batchContentOffset) + " follow");
         } else if (checksumUpTo(batchContentOffset + announced).value() != lastCrc) {
-            refuseUnlessAccepted(
+            refuseUnlessEditAccepted(
                     batchLineOffset, "begins a batch of " + announced + " bytes that do not match its checksum");
         } else if (end - batchContentOffset > announced) {
-            hasUnannouncedRecords = true;
+            hasUnannotatedRecords = true;
             markEdited(batchContentOffset + announced, "begins records that no annotation announced");
         } else {
             verifiedBatchCount++;
-            verifiedEnd = position;
+            verifiedEndPosition = position;
         }
     }
 
@@ -589,13 +589,13 @@ final class AofWalk {
 
     private void handleCutLine(Annotation line, long at, long end) throws IOException {
         if (batchAnnotation == null || line.numberValue("offset") != position) {
-            refuseUnlessAccepted(at, "has a cut line, although no batch was cut off here");
+            refuseUnlessEditAccepted(at, "has a cut line, although no batch was cut off here");
         } else if (line.crc()
                 != (checksumUpTo(at)
                                 .add(fileAddress + at, end - at - Annotation.CRC_SUFFIX_BYTES)
                                 .value()
                         & 0xffffffffL)) {
-            refuseUnlessAccepted(at, "has a cut line whose checksum does not match the bytes before it");
+            refuseUnlessEditAccepted(at, "has a cut line whose checksum does not match the bytes before it");
         }
         batchAnnotation = null;
         lastCrc = (int) line.crc();
@@ -623,7 +623,7 @@ final class AofWalk {
                 || !epochs.canAppendEpoch(start.epoch(), start.coordinator())
                 || start.offset() < 0
                 || (last != null && start.offset() < last.offset())) {
-            distrustPositions(
+            markPositionsUnreliable(
                     "%s: byte %d names an epoch that does not follow the earlier ones".formatted(filePath, at));
             return;
         }
@@ -634,7 +634,7 @@ final class AofWalk {
         beginRecord(at);
         long length = line.numberValue("length");
         if (line.numberValue("offset") != position || length < 1 || length > Frame.PAYLOAD_BYTES_MAX) {
-            refuseUnlessAccepted(at, "has a noop line with a wrong position or length");
+            refuseUnlessEditAccepted(at, "has a noop line with a wrong position or length");
         } else {
             advancePosition(length);
         }
@@ -659,32 +659,32 @@ final class AofWalk {
                 .add(fileAddress, end - Annotation.CRC_SUFFIX_BYTES)
                 .value();
         if (end != fileBytes) {
-            refuseUnlessAccepted(end, "comes after the last line");
+            refuseUnlessEditAccepted(end, "comes after the last line");
         } else if (line.numberValue("bytes") != at) {
-            refuseUnlessAccepted(at, "announces " + line.numberValue("bytes") + " bytes, but " + at + " are there");
+            refuseUnlessEditAccepted(at, "announces " + line.numberValue("bytes") + " bytes, but " + at + " are there");
         } else if (stated != found) {
-            refuseUnlessAccepted(at, "has a checksum that does not match the bytes before it");
+            refuseUnlessEditAccepted(at, "has a checksum that does not match the bytes before it");
         }
     }
 
     /// Handles bytes that differ from what the annotations say: refuses the file, unless the operator has accepted it.
-    private void refuseUnlessAccepted(long at, String problem) throws IOException {
-        if (!acceptsChanges && !changedFiles.contains(filePath) && !AofEdits.isAccepted(disk, filePath)) {
+    private void refuseUnlessEditAccepted(long at, String problem) throws IOException {
+        if (!acceptsEditedFiles && !editedFiles.contains(filePath) && !AofEdits.isAccepted(disk, filePath)) {
             throw corruptionError(at, problem);
         }
-        changedFiles.add(filePath);
+        editedFiles.add(filePath);
         markEdited(at, problem);
     }
 
     private void markEdited(long at, String problem) {
         var warning = "%s: byte %d %s; it was edited, or written by another server".formatted(filePath, at, problem);
-        if (firstForeignChange == null) {
-            firstForeignChange = warning;
+        if (firstExternalEdit == null) {
+            firstExternalEdit = warning;
         }
-        distrustPositions(warning);
+        markPositionsUnreliable(warning);
     }
 
-    private void distrustPositions(String warning) {
+    private void markPositionsUnreliable(String warning) {
         isEdited = true;
         if (warnings.size() < WARNINGS_MAX) {
             warnings.add(warning);
@@ -701,8 +701,8 @@ final class AofWalk {
     }
 
     /// The files that have changed since they were written, and are accepted.
-    Set<Path> changedFiles() {
-        return changedFiles;
+    Set<Path> editedFiles() {
+        return editedFiles;
     }
 
     long position() {
@@ -715,8 +715,8 @@ final class AofWalk {
     }
 
     /// The position up to which every byte is known to be unchanged.
-    long verifiedEnd() {
-        return verifiedEnd;
+    long verifiedEndPosition() {
+        return verifiedEndPosition;
     }
 
     int selectedDb() {
@@ -737,8 +737,8 @@ final class AofWalk {
 
     /// Describes the first bytes that a person or another server has written; null if there are none.
     @Nullable
-    String firstForeignChange() {
-        return firstForeignChange;
+    String firstExternalEdit() {
+        return firstExternalEdit;
     }
 
     long commandCount() {
@@ -778,8 +778,8 @@ final class AofWalk {
             }
 
             @Override
-            public int argumentsNeeded(int count) {
-                return sink.argumentsNeeded(count);
+            public int argumentCountToKeep(int count) {
+                return sink.argumentCountToKeep(count);
             }
 
             @Override

@@ -42,11 +42,11 @@ public final class AofWriter implements AutoCloseable {
     private static final long REPLICA_POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final int IDLE_POLLS_MAX = 100;
-    private static final long UNSYNCED_SLEEP_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long SLEEP_WHILE_UNSYNCED_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     /// The longest sleep once everything is written and flushed.
     private static final long IDLE_SLEEP_NS = TimeUnit.SECONDS.toNanos(2);
-    private static final long FULL_DISK_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long FULL_DISK_RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private static final long SECOND_NS = TimeUnit.SECONDS.toNanos(1);
 
@@ -58,10 +58,10 @@ public final class AofWriter implements AutoCloseable {
     private final AofDirectory files;
 
     private volatile JournalConfig config;
-    private volatile Reader reader;
+    private volatile Reader journalReader;
     private volatile @Nullable IOException failure;
     private volatile boolean isClosing;
-    private volatile long closePosition;
+    private volatile long journalPositionAtClose;
     private volatile boolean isSwitchedOff;
 
     /// Whether the thread is in the middle of a batch for which the disk has no room.
@@ -71,7 +71,7 @@ public final class AofWriter implements AutoCloseable {
     private final AofBatch batch;
     private EpochTable epochs;
     private long resetGeneration;
-    private long position;
+    private long journalPosition;
 
     /// The position at which `currentIncrement` begins; -1 if it was reopened.
     private long incrementStartPosition = -1;
@@ -85,7 +85,7 @@ public final class AofWriter implements AutoCloseable {
     /// The position up to which the files are on disk. Written by the thread that flushes them.
     private volatile long syncedPosition;
 
-    private volatile long baselineBytes;
+    private volatile long bytesAfterLastRewrite;
 
     /// The latest rewrite, and the rewrite whose start position (its cut) the writer's thread has not reached yet.
     /// Written with this object's monitor held.
@@ -139,7 +139,8 @@ public final class AofWriter implements AutoCloseable {
         var writer =
                 new AofWriter(journal, config, disk, clock, journal.publishedEnd(), journal.epochs(), onFatalError);
         try {
-            writer.files.open(Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName()));
+            writer.files.openAndDeleteStaleFiles(
+                    Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName()));
         } catch (IOException e) {
             writer.releaseResources();
             throw e;
@@ -153,7 +154,7 @@ public final class AofWriter implements AutoCloseable {
             JournalConfig config,
             Disk disk,
             Clock clock,
-            long position,
+            long journalPosition,
             EpochTable epochs,
             Consumer<IOException> onFatalError)
             throws IOException {
@@ -163,33 +164,34 @@ public final class AofWriter implements AutoCloseable {
         this.clock = clock;
         this.files = new AofDirectory(disk, config.appendDirectoryPath(), config.appendFileName());
         this.onFatalError = onFatalError;
-        this.position = position;
+        this.journalPosition = journalPosition;
         this.epochs = epochs;
         this.resetGeneration = journal.file().resetGeneration();
         disk.createDirectories(config.appendDirectoryPath());
-        var opened = journal.openReader(position, false);
+        var opened = journal.openReader(journalPosition, false);
         if (opened == null) {
-            throw new IllegalStateException("the journal ends at %d, not at %d".formatted(journal.end(), position));
+            throw new IllegalStateException(
+                    "the journal ends at %d, not at %d".formatted(journal.end(), journalPosition));
         }
-        this.reader = opened;
+        this.journalReader = opened;
         this.batch = new AofBatch(epochs.epoch());
         this.thread = Thread.ofPlatform().name("aof").daemon(true).unstarted(this::run);
-        journal.activate();
-        journal.file().markWrittenTo(position, resetGeneration);
+        journal.startRecording();
+        journal.file().markWrittenTo(journalPosition, resetGeneration);
     }
 
     private void resumeLoadedFiles(AofLoadResult loaded) throws IOException {
-        files.openComplete(loaded.files().manifest());
-        syncedPosition = position;
+        files.openLoadedFiles(loaded.files().manifest());
+        syncedPosition = journalPosition;
         if (loaded.files().mayAppend()) {
-            currentIncrement = files.reopenLast(loaded.files().lastCrc());
-            batch.beginFile(position, epochs.epoch());
+            currentIncrement = files.reopenLastIncrement(loaded.files().lastCrc());
+            batch.beginFile(journalPosition, epochs.epoch());
         } else {
             updateTimestamp();
             currentIncrement = addIncrement();
         }
-        baselineBytes = totalBytes();
-        journal.file().markDurableTo(position, resetGeneration);
+        bytesAfterLastRewrite = totalBytes();
+        journal.file().markDurableTo(journalPosition, resetGeneration);
     }
 
     /// Begins a rewrite at the journal's end. Called under all slot locks, so that the keyspace contains exactly the
@@ -204,21 +206,21 @@ public final class AofWriter implements AutoCloseable {
     public synchronized Rewrite begin(boolean asRdb) {
         long currentGeneration = journal.file().resetGeneration();
         var running = latestRewrite;
-        if (running != null && !running.isOver()) {
+        if (running != null && !running.isFinishedOrSuperseded()) {
             if (running.resetGeneration() == currentGeneration) {
                 throw new IllegalStateException("a rewrite is already under way");
             }
-            running.supersede();
+            running.markSuperseded();
         }
         long offset = journal.publishedEnd();
-        boolean lost = reader.isLost() && !isClosing;
+        boolean lost = journalReader.hasLostPosition() && !isClosing;
         var begun = new BaseRewrite(
                 this,
                 disk,
                 files.temporaryBasePath(offset),
                 asRdb,
                 offset,
-                journal.epochs().before(offset),
+                journal.epochs().truncatedAt(offset),
                 currentGeneration,
                 lost ? journal.openReader(offset, false) : null);
         if (lost || isClosing) {
@@ -226,44 +228,45 @@ public final class AofWriter implements AutoCloseable {
         }
         latestRewrite = begun;
         pendingRewrite = begun;
-        reader.wake();
+        journalReader.wake();
         return begun;
     }
 
     /// Closes the reader that was opened after a reset, unless the writer's thread has taken it over.
     private synchronized void closePendingReader() {
         var cut = pendingRewrite;
-        if (cut != null && cut.replacementReader() != null && cut.replacementReader() != reader) {
-            cut.replacementReader().close();
+        if (cut != null && cut.readerAfterReset() != null && cut.readerAfterReset() != journalReader) {
+            cut.readerAfterReset().close();
         }
     }
 
     public boolean isRewriting() {
         var last = latestRewrite;
-        return last != null && !last.isOver();
+        return last != null && !last.isFinishedOrSuperseded();
     }
 
     /// Whether the files contain all data. After `appendonly` was switched on, and after a full resynchronization, this
     /// is false until the first rewrite.
-    public boolean isComplete() {
-        return files.isComplete() && !reader.isLost();
+    public boolean containsAllData() {
+        return files.containsAllData() && !journalReader.hasLostPosition();
     }
 
     /// Whether a rewrite should begin automatically: because the file has outgrown `auto-aof-rewrite-percentage` and
-    /// `auto-aof-rewrite-min-size`, or because the files are incomplete until the next rewrite ([#isComplete()]).
+    /// `auto-aof-rewrite-min-size`, or because the files are incomplete until the next rewrite
+    /// ([#containsAllData()]).
     public boolean isRewriteDue() {
         if (isRewriting()) {
             return false;
         }
-        if (!isComplete()) {
+        if (!containsAllData()) {
             return true;
         }
         var wanted = config;
         long bytes = totalBytes();
-        long baseline = Math.max(1, baselineBytes());
-        return wanted.rewritePercentage() > 0
-                && bytes >= wanted.rewriteMinBytes()
-                && (bytes - baseline) / (double) baseline * 100 >= wanted.rewritePercentage();
+        long baseline = Math.max(1, bytesAfterLastRewrite());
+        return wanted.rewriteGrowthPercent() > 0
+                && bytes >= wanted.rewriteBytesMin()
+                && (bytes - baseline) / (double) baseline * 100 >= wanted.rewriteGrowthPercent();
     }
 
     /// `aof_current_size`: bytes of the base and all increments.
@@ -273,8 +276,8 @@ public final class AofWriter implements AutoCloseable {
     }
 
     /// `aof_base_size`: bytes after the last rewrite, or at the start.
-    public long baselineBytes() {
-        return baselineBytes;
+    public long bytesAfterLastRewrite() {
+        return bytesAfterLastRewrite;
     }
 
     /// The number of increments in the manifest.
@@ -285,7 +288,7 @@ public final class AofWriter implements AutoCloseable {
     /// Applies the settings that may change while the process runs: `appendfsync` and the conditions of rewrites.
     public void configure(JournalConfig next) {
         config = next.withDirectory(config.directory());
-        reader.wake();
+        journalReader.wake();
     }
 
     /// The settings in use. The directory is the one in which this writer has started.
@@ -296,8 +299,11 @@ public final class AofWriter implements AutoCloseable {
     /// Waits until the file has all records. Nothing may be appended meanwhile.
     ///
     /// @return false if the disk has no room for them, so that [#close()] would fail
-    public boolean awaitWritten() {
-        while (journal.file().lagBytes() > 0 && thread.isAlive() && !reader.isLost() && !isWaitingForDiskSpace) {
+    public boolean awaitAllRecordsWritten() {
+        while (journal.file().lagBytes() > 0
+                && thread.isAlive()
+                && !journalReader.hasLostPosition()
+                && !isWaitingForDiskSpace) {
             LockSupport.parkNanos(POLL_INTERVAL_NS);
         }
         return !isWaitingForDiskSpace;
@@ -308,9 +314,9 @@ public final class AofWriter implements AutoCloseable {
     /// @throws IOException if that failed
     @Override
     public void close() throws IOException {
-        closePosition = journal.end();
+        journalPositionAtClose = journal.end();
         isClosing = true;
-        reader.wake();
+        journalReader.wake();
         LockSupport.unpark(thread);
         if (thread.getState() == Thread.State.NEW) {
             run();
@@ -387,7 +393,7 @@ public final class AofWriter implements AutoCloseable {
 
     private void releaseResources() {
         closePendingReader();
-        reader.close();
+        journalReader.close();
         batch.freeBuffer();
         var increment = currentIncrement;
         if (increment != null) {
@@ -402,12 +408,14 @@ public final class AofWriter implements AutoCloseable {
     }
 
     private boolean isDone() {
-        return failure != null || (isClosing && (reader.isLost() || reader.endPosition() >= closePosition));
+        return failure != null
+                || (isClosing
+                        && (journalReader.hasLostPosition() || journalReader.endPosition() >= journalPositionAtClose));
     }
 
     /// Writes the pending records; returns whether there was anything to do.
     public boolean writePendingRecords() throws IOException {
-        if (reader.isLost() && !tryResumeAfterReset()) {
+        if (journalReader.hasLostPosition() && !tryResumeAfterReset()) {
             return false;
         }
         updateTimestamp();
@@ -424,23 +432,23 @@ public final class AofWriter implements AutoCloseable {
         synchronized (this) {
             cut = pendingRewrite;
             if (cut == null
-                    || cut.replacementReader() == null
+                    || cut.readerAfterReset() == null
                     || cut.resetGeneration() != journal.file().resetGeneration()) {
                 return false;
             }
-            files.markIncomplete(); // before the reader changes, see isComplete()
-            reader.close();
-            reader = cut.replacementReader();
+            files.markDataIncomplete(); // before the reader changes, see isComplete()
+            journalReader.close();
+            journalReader = cut.readerAfterReset();
         }
         sync();
         var old = currentIncrement;
         if (old != null) {
             old.close();
         }
-        files.deleteUnlistedIncrements();
+        files.deleteIncrementsAwaitingBase();
         currentIncrement = null;
         resetGeneration = cut.resetGeneration();
-        position = cut.journalPosition();
+        journalPosition = cut.journalPosition();
         epochs = cut.epochs();
         rotate(cut);
         return true;
@@ -453,16 +461,18 @@ public final class AofWriter implements AutoCloseable {
     private boolean drainJournal() throws IOException {
         boolean any = false;
         for (int batches = 0; batches < BATCHES_PER_PASS_MAX; batches++) {
-            if (!reader.poll(AofBatch.BYTES_MAX)) {
+            if (!journalReader.poll(AofBatch.BYTES_MAX)) {
                 var cut = pendingRewrite;
-                if (cut == null || cut.journalPosition() != reader.endPosition() || reader.isLost()) {
+                if (cut == null
+                        || cut.journalPosition() != journalReader.endPosition()
+                        || journalReader.hasLostPosition()) {
                     break;
                 }
                 rotate(cut);
                 continue;
             }
             any = true;
-            write(reader);
+            write(journalReader);
         }
         return any;
     }
@@ -474,24 +484,24 @@ public final class AofWriter implements AutoCloseable {
             // A rewrite sets `pendingRewrite` before any record after its cut is appended, so this check cannot
             // miss the cut.
             var cut = pendingRewrite;
-            if (cut != null && cut.journalPosition() == position && cut.resetGeneration() == resetGeneration) {
+            if (cut != null && cut.journalPosition() == journalPosition && cut.resetGeneration() == resetGeneration) {
                 flush();
                 rotate(cut);
             }
-            int size = Frame.size(frame);
+            int size = Frame.totalBytes(frame);
             if ((Frame.flags(frame) & Frame.FLAG_EPOCH) != 0) {
-                addEpoch(Frame.parseEpochStart(frame, position));
+                addEpoch(Frame.parseEpochStart(frame, journalPosition));
             }
-            if (currentIncrement != null && !batch.tryAddFrame(frame, position)) {
+            if (currentIncrement != null && !batch.tryAddFrame(frame, journalPosition)) {
                 flush();
-                boolean added = batch.tryAddFrame(frame, position);
+                boolean added = batch.tryAddFrame(frame, journalPosition);
                 assert added;
             }
-            position += size;
+            journalPosition += size;
             frame += size;
         }
         flush();
-        journal.file().markWrittenTo(position, resetGeneration);
+        journal.file().markWrittenTo(journalPosition, resetGeneration);
     }
 
     private void addEpoch(EpochTable.Start start) {
@@ -519,7 +529,7 @@ public final class AofWriter implements AutoCloseable {
             increment.sync(); // the wait may last longer than a second
         }
         isWaitingForDiskSpace = true;
-        LockSupport.parkNanos(this, FULL_DISK_RETRY_NS);
+        LockSupport.parkNanos(this, FULL_DISK_RETRY_DELAY_NS);
     }
 
     /// Closes the current increment at the cut of a rewrite, and begins the next increment.
@@ -527,7 +537,7 @@ public final class AofWriter implements AutoCloseable {
         sync();
         synchronized (files) {
             var old = currentIncrement;
-            if (old != null && position == incrementStartPosition && files.incrementCount() > INCREMENTS_MAX) {
+            if (old != null && journalPosition == incrementStartPosition && files.incrementCount() > INCREMENTS_MAX) {
                 cut.markRotatedTo(old.manifestEntry());
             } else {
                 var entry = addIncrement().manifestEntry(); // may flush the old file while it waits for room
@@ -538,7 +548,7 @@ public final class AofWriter implements AutoCloseable {
                 cut.markRotatedTo(entry);
             }
         }
-        syncedPosition = position;
+        syncedPosition = journalPosition;
         synchronized (this) {
             if (pendingRewrite == cut) {
                 pendingRewrite = null;
@@ -552,14 +562,14 @@ public final class AofWriter implements AutoCloseable {
         var fresh = files.temporaryPathOf(entry);
         disk.delete(fresh);
         var file = retryWhileDiskIsFull(() -> disk.openForAppend(fresh));
-        var increment =
-                IncrementalAofFile.create(file, entry, position, epochs.before(position), batch, this::awaitDiskSpace);
+        var increment = IncrementalAofFile.create(
+                file, entry, journalPosition, epochs.truncatedAt(journalPosition), batch, this::awaitDiskSpace);
         isWaitingForDiskSpace = false;
         files.addIncrement(entry);
-        if (files.isComplete()) {
+        if (files.containsAllData()) {
             retryWhileDiskIsFull(files::saveManifest);
         }
-        incrementStartPosition = position;
+        incrementStartPosition = journalPosition;
         currentIncrement = increment;
         return increment;
     }
@@ -584,13 +594,14 @@ public final class AofWriter implements AutoCloseable {
     void commit(BaseRewrite rewrite) throws IOException {
         awaitRotation(rewrite);
         synchronized (files) {
-            if (rewrite.isOver() || rewrite.resetGeneration() != journal.file().resetGeneration()) {
+            if (rewrite.isFinishedOrSuperseded()
+                    || rewrite.resetGeneration() != journal.file().resetGeneration()) {
                 throw new IOException("a full resynchronization has replaced the rewrite");
             }
             var manifest = files.prepareManifest(rewrite);
             try {
                 files.installBase(rewrite, manifest);
-                baselineBytes = totalBytes();
+                bytesAfterLastRewrite = totalBytes();
             } catch (IOException e) {
                 // Files may have been renamed without an update of the manifest. Only a restart can recover from that.
                 fail(e);
@@ -598,7 +609,7 @@ public final class AofWriter implements AutoCloseable {
             }
             rewrite.markFinished();
         }
-        reader.wake();
+        journalReader.wake();
     }
 
     private void awaitRotation(BaseRewrite rewrite) throws IOException {
@@ -607,7 +618,7 @@ public final class AofWriter implements AutoCloseable {
                 if (isWaitingForDiskSpace) {
                     throw new IOException("No space left on device"); // the increment needs the room of the new base
                 }
-                if (failure != null || !thread.isAlive() || rewrite.isOver()) {
+                if (failure != null || !thread.isAlive() || rewrite.isFinishedOrSuperseded()) {
                     throw new IOException(
                             "the append-only file's writer has ended, or the rewrite was aborted", failure);
                 }
@@ -636,7 +647,7 @@ public final class AofWriter implements AutoCloseable {
 
     private void syncInBackground() {
         var increment = currentIncrement;
-        long upTo = position;
+        long upTo = journalPosition;
         if (increment != null && syncedPosition < upTo) {
             backgroundSync = CompletableFuture.runAsync(
                     () -> syncIncrement(increment, upTo),
@@ -658,20 +669,22 @@ public final class AofWriter implements AutoCloseable {
     private void sync() throws IOException {
         backgroundSync.join();
         var increment = currentIncrement;
-        if (increment != null && syncedPosition < position) {
+        if (increment != null && syncedPosition < journalPosition) {
             // With other settings, the new records were acknowledged, so the file keeps them after an error.
-            if (files.isComplete() && config.fsync() == Fsync.ALWAYS) {
-                increment.syncOrTruncate(disk, files.pathOf(increment.manifestEntry()));
+            if (files.containsAllData() && config.fsync() == Fsync.ALWAYS) {
+                increment.syncOrTruncateOnFailure(disk, files.pathOf(increment.manifestEntry()));
             } else {
                 increment.sync();
             }
-            syncedPosition = position;
+            syncedPosition = journalPosition;
         }
         syncedAtNs = System.nanoTime();
     }
 
     private void publishDurablePosition() {
-        if (files.isComplete() && currentIncrement != null && journal.file().durable() < syncedPosition) {
+        if (files.containsAllData()
+                && currentIncrement != null
+                && journal.file().durable() < syncedPosition) {
             journal.file().markDurableTo(syncedPosition, resetGeneration);
         }
     }
@@ -680,13 +693,14 @@ public final class AofWriter implements AutoCloseable {
         if (isClosing) {
             return;
         }
-        boolean waitsForBegin = reader.isLost();
+        boolean waitsForBegin = journalReader.hasLostPosition();
         if (waitsForBegin || (config.fsync() != Fsync.ALWAYS && (wasBusy || idlePolls < IDLE_POLLS_MAX))) {
             idlePolls = wasBusy ? 0 : idlePolls + 1;
             LockSupport.parkNanos(
-                    this, journal.isFedByMaster() && !waitsForBegin ? REPLICA_POLL_INTERVAL_NS : POLL_INTERVAL_NS);
+                    this,
+                    journal.isReplicatingFromMaster() && !waitsForBegin ? REPLICA_POLL_INTERVAL_NS : POLL_INTERVAL_NS);
         } else if (!wasBusy) {
-            reader.awaitAppend(syncedPosition < position ? UNSYNCED_SLEEP_NS : IDLE_SLEEP_NS);
+            journalReader.awaitAppend(syncedPosition < journalPosition ? SLEEP_WHILE_UNSYNCED_NS : IDLE_SLEEP_NS);
         }
     }
 }

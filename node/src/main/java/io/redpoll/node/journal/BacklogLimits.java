@@ -13,7 +13,7 @@ public final class BacklogLimits {
     private static final long BACKLOG_BYTES_MIN = 2 << 20;
 
     /// Fits into the margin above the ceiling, where deletions still add to the lag.
-    private static final long EXHAUSTED_LAG_BYTES_MAX = 8 << 20;
+    private static final long LAG_BYTES_WHEN_EXHAUSTED_MAX = 8 << 20;
 
     private final MemoryCeiling ceiling;
     private boolean wasNearCeiling;
@@ -37,12 +37,12 @@ public final class BacklogLimits {
 
     /// Fits the allowed lag of a replica or of the append-only file into the margin, if only that is left.
     long capLagIfMemoryExhausted(long bytes) {
-        return ceiling.isExhausted() ? Math.min(bytes, EXHAUSTED_LAG_BYTES_MAX) : bytes;
+        return ceiling.isExhausted() ? Math.min(bytes, LAG_BYTES_WHEN_EXHAUSTED_MAX) : bytes;
     }
 
     /// Whether memory has been short for so long that a single large record counts as lag, too. Called periodically,
     /// by one thread at a time.
-    public boolean isGraceOver(long nowNs) {
+    public boolean isLargeRecordGraceOver(long nowNs) {
         if (!wasNearCeiling) {
             nearCeilingSinceNs = nowNs;
         }

@@ -21,10 +21,10 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     private final Disk disk;
     private final Path temporaryPath;
     private final boolean isRdb;
-    private final long offset;
+    private final long journalPosition;
     private final EpochTable epochs;
     private final long resetGeneration;
-    private final @Nullable Reader replacementReader;
+    private final @Nullable Reader readerAfterReset;
     private final CountDownLatch rotationLatch = new CountDownLatch(1);
     private final AnnotationChecksum checksum = new AnnotationChecksum().startAfter(0);
 
@@ -35,34 +35,34 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     private volatile Manifest.@Nullable Entry firstIncrement;
 
     private volatile boolean isSuperseded;
-    private volatile boolean isOver;
+    private volatile boolean isFinished;
 
     /// @param epochs the epochs before the rewrite began
     /// @param resetGeneration the journal's generation when the rewrite began
-    /// @param replacementReader a new reader for the writer's thread, if a reset of the journal has invalidated
+    /// @param readerAfterReset a new reader for the writer's thread, if a reset of the journal has invalidated
     ///     the old one
     BaseRewrite(
             AofWriter writer,
             Disk disk,
             Path temporaryPath,
             boolean isRdb,
-            long offset,
+            long journalPosition,
             EpochTable epochs,
             long resetGeneration,
-            @Nullable Reader replacementReader) {
+            @Nullable Reader readerAfterReset) {
         this.writer = writer;
         this.disk = disk;
         this.temporaryPath = temporaryPath;
         this.isRdb = isRdb;
-        this.offset = offset;
+        this.journalPosition = journalPosition;
         this.epochs = epochs;
         this.resetGeneration = resetGeneration;
-        this.replacementReader = replacementReader;
+        this.readerAfterReset = readerAfterReset;
     }
 
     @Override
     public long journalPosition() {
-        return offset;
+        return journalPosition;
     }
 
     @Override
@@ -72,11 +72,11 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     @Override
     public String auxFieldValue() {
-        return "offset=" + offset + " epoch=" + epochs.epoch();
+        return "offset=" + journalPosition + " epoch=" + epochs.epoch();
     }
 
     @Override
-    public WritableByteChannel baseChannel() {
+    public WritableByteChannel baseFileChannel() {
         return this;
     }
 
@@ -98,7 +98,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     }
 
     private Output openOutputIfNeeded() throws IOException {
-        if (isOver()) {
+        if (isFinishedOrSuperseded()) {
             throw new IOException("the rewrite was aborted, or another full resynchronization has replaced it");
         }
         var out = output;
@@ -108,7 +108,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
             out = new Output(disk.openForAppend(temporaryPath), ByteBuffer.allocate(BUFFER_BYTES));
             output = out;
             if (!isRdb) {
-                out.buffer().put(ascii(Annotation.baseLine(offset, epochs.epoch())));
+                out.buffer().put(ascii(Annotation.baseLine(journalPosition, epochs.epoch())));
             }
         }
         return out;
@@ -132,7 +132,7 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     @Override
     public boolean isOpen() {
-        return !isOver();
+        return !isFinishedOrSuperseded();
     }
 
     /// Closing the channel changes nothing: the rewrite is committed or aborted.
@@ -161,10 +161,10 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     @Override
     public void abort() {
-        if (isOver) {
+        if (isFinished) {
             return;
         }
-        isOver = true;
+        isFinished = true;
         var out = output;
         output = null;
         try {
@@ -180,17 +180,17 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
 
     /// Marks the rewrite as done; its file has its final name now.
     void markFinished() {
-        isOver = true;
+        isFinished = true;
         output = null;
     }
 
     /// Cancels this rewrite in favour of another. The thread that writes the base notices that, and cleans up.
-    void supersede() {
+    void markSuperseded() {
         isSuperseded = true;
     }
 
-    boolean isOver() {
-        return isOver || isSuperseded;
+    boolean isFinishedOrSuperseded() {
+        return isFinished || isSuperseded;
     }
 
     Path temporaryPath() {
@@ -210,8 +210,8 @@ final class BaseRewrite implements Rewrite, WritableByteChannel {
     }
 
     @Nullable
-    Reader replacementReader() {
-        return replacementReader;
+    Reader readerAfterReset() {
+        return readerAfterReset;
     }
 
     void markRotatedTo(Manifest.Entry entry) {

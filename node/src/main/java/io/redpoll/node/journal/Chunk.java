@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 /// after they reserve. So if an appender with a stale reference does get space, it appends correctly to the
 /// reused chunk.
 final class Chunk {
-    private static final VarHandle TAIL;
+    private static final VarHandle TAIL_HANDLE;
 
     static {
         try {
-            TAIL = MethodHandles.lookup()
+            TAIL_HANDLE = MethodHandles.lookup()
                     .findVarHandle(Chunk.class, "tail", long.class)
                     .withInvokeExactBehavior();
         } catch (ReflectiveOperationException impossible) {
@@ -59,22 +59,22 @@ final class Chunk {
         sealedBytes = Long.MAX_VALUE;
         next = null;
         isDropped = false;
-        TAIL.setRelease(this, reservedBytes);
+        TAIL_HANDLE.setRelease(this, reservedBytes);
     }
 
     /// Reserves space for a frame of `size` bytes and returns its offset in the chunk. The frame fits only if that
     /// offset plus `size` is at most `capacity`.
     long reserve(long size) {
-        return (long) TAIL.getAndAdd(this, size);
+        return (long) TAIL_HANDLE.getAndAdd(this, size);
     }
 
     long tail() {
-        return (long) TAIL.getVolatile(this);
+        return (long) TAIL_HANDLE.getVolatile(this);
     }
 
     /// Refuses every further reservation. Only for a chunk that no other thread can seal.
-    long close() {
-        return (long) TAIL.getAndAdd(this, capacity + 1);
+    long stopReservations() {
+        return (long) TAIL_HANDLE.getAndAdd(this, capacity + 1);
     }
 
     boolean isSealed() {

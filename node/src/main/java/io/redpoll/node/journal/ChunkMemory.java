@@ -27,7 +27,7 @@ final class ChunkMemory {
     long allocate(long bytes) {
         try {
             long address = ResidentPages.needsLimitCheck(bytes)
-                    ? SwappablePages.map(bytes)
+                    ? SwappablePages.reserveAddresses(bytes)
                     : ((MemorySegment) CALLOC.invokeExact(1L, bytes)).address();
             if (address == 0) {
                 OutOfMemoryExit.endProcess(bytes);

@@ -19,7 +19,7 @@ public interface CommandSink {
     ///
     /// @param count the number of its arguments, including the name
     /// @return how many of them [#command] needs; SELECT needs 2
-    default int argumentsNeeded(int count) {
+    default int argumentCountToKeep(int count) {
         return count;
     }
 

@@ -21,7 +21,7 @@ final class CutSearch implements AofWalk.Visitor {
     /// Whether a record is the first to be cut.
     private interface Boundary {
         /// @param second the record's timestamp, in seconds since 1970; -1 if unknown
-        boolean startsCut(long position, long second);
+        boolean isFirstRecordToCut(long position, long second);
     }
 
     private final Boundary boundary;
@@ -50,7 +50,7 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     /// Like [#atPosition], but ignores damage after the record.
-    static CutSearch atIgnoringLaterDamage(long offset, CommandSink sink) {
+    static CutSearch atPositionIgnoringLaterDamage(long offset, CommandSink sink) {
         return new CutSearch((position, second) -> position == offset, true, sink);
     }
 
@@ -76,13 +76,13 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     @Override
-    public int argumentsNeeded(int count) {
+    public int argumentCountToKeep(int count) {
         return 2;
     }
 
     @Override
     public void onRecordStart(AofWalk walk, Manifest.Entry file, long at) {
-        if (cutPlace == null && boundary.startsCut(walk.position(), timestampSeconds)) {
+        if (cutPlace == null && boundary.isFirstRecordToCut(walk.position(), timestampSeconds)) {
             long keep = walk.lengthIfCutAt(at);
             cutPlace =
                     new Place(file, at, keep, keep == at ? walk.cutLine(at) : "", walk.selectedDb(), walk.position());

@@ -12,7 +12,7 @@ final class DiskFullException extends IOException {
     }
 
     /// Whether an error says that the disk or the user's quota is full. Java has only the system's text for that.
-    static boolean isReportedBy(IOException error) {
+    static boolean indicatesFullDisk(IOException error) {
         var text = String.valueOf(error.getMessage());
         return text.endsWith("No space left on device") || text.endsWith("Disk quota exceeded");
     }

@@ -11,18 +11,18 @@ import java.util.logging.Logger;
 ///
 /// Replies are sent before the append-only file has the writes, so the node notices a full disk only after it has
 /// acknowledged some more. It then refuses further writes, and frees its reserve piece by piece to store the earlier
-/// ones. A reply waits if its write would not fit into the reserve: see [FileProgress#reservedEnd()]. Writes continue
-/// when the reserve is complete again.
+/// ones. A reply waits if its write would not fit into the reserve: see [FileProgress#diskReservedPosition()]. Writes
+/// continue when the reserve is complete again.
 ///
 /// The last part of the reserve is only for small files: promises, the role, the manifest. So a node with a full disk
 /// still takes part in elections. Snapshots and rewrites get nothing, and fail. Safe for any thread.
 public final class DiskReserve implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(DiskReserve.class.getName());
 
-    private static final long SMALL_FILES_BYTES_MAX = 1 << 20;
+    private static final long SMALL_FILE_RESERVE_BYTES_MAX = 1 << 20;
 
     /// Enough that a slow disk pauses writes before replies have to wait for the reserve.
-    private static final long LOG_BYTES_MAX = 2 * FileProgress.LAG_BYTES_MAX;
+    private static final long AOF_RESERVE_BYTES_MAX = 2 * FileProgress.LAG_BYTES_MAX;
 
     /// The file is larger than the journal, at most by two thirds: for tiny transactions, with SELECT, MULTI and EXEC.
     private static final double JOURNAL_BYTES_PER_FILE_BYTE = 0.6;
@@ -55,14 +55,14 @@ public final class DiskReserve implements AutoCloseable {
     private Listener listener = isFull -> {};
     private Disk.Space reservedSpace = Disk.Space.UNLIMITED;
     private boolean isOpen;
-    private long smallFilesBytes;
+    private long smallFileReserveBytes;
 
     /// The part for the append-only file; 0 without `appendonly`.
-    private long logBytes;
+    private long aofReserveBytes;
 
     private long heldBytes;
     private boolean isRefilling;
-    private boolean isFull;
+    private boolean isDiskFull;
     private long noInodesUntilNs = System.nanoTime();
 
     /// Holds nothing before [#open].
@@ -77,17 +77,17 @@ public final class DiskReserve implements AutoCloseable {
         reservedSpace = disk.openReservedSpace(
                 disk.exists(config.appendDirectoryPath()) ? config.appendDirectoryPath() : config.directory());
         isOpen = true;
-        smallFilesBytes = Math.min(SMALL_FILES_BYTES_MAX, reservedSpace.totalBytes() / 32);
+        smallFileReserveBytes = Math.min(SMALL_FILE_RESERVE_BYTES_MAX, reservedSpace.totalBytes() / 32);
         refillForSmallFiles();
         configure(config);
     }
 
     /// Takes as much of the part for small files as is free. Otherwise snapshots could use it up bit by bit.
     synchronized void refillForSmallFiles() {
-        if (!isOpen || heldBytes >= smallFilesBytes) {
+        if (!isOpen || heldBytes >= smallFileReserveBytes) {
             return;
         }
-        long bytes = Math.min(smallFilesBytes, heldBytes + reservedSpace.freeBytes());
+        long bytes = Math.min(smallFileReserveBytes, heldBytes + reservedSpace.freeBytes());
         while (bytes > heldBytes && !reservedSpace.resize(bytes)) {
             bytes -= BLOCK_BYTES;
         }
@@ -97,7 +97,8 @@ public final class DiskReserve implements AutoCloseable {
     /// Applies a change of `appendonly`.
     public synchronized void configure(JournalConfig config) {
         if (isOpen) {
-            logBytes = config.isAppendOnly() ? Math.min(LOG_BYTES_MAX, reservedSpace.totalBytes() / 16) : 0;
+            aofReserveBytes =
+                    config.isAppendOnly() ? Math.min(AOF_RESERVE_BYTES_MAX, reservedSpace.totalBytes() / 16) : 0;
             refill();
         }
     }
@@ -107,40 +108,40 @@ public final class DiskReserve implements AutoCloseable {
     /// @throws IOException `error` if it has another cause; a [DiskFullException] if nothing is left
     synchronized void freeSpaceForRetry(IOException error, Use use) throws IOException {
         // The system's text may be in another language.
-        if (!DiskFullException.isReportedBy(error) && reservedSpace.freeBytes() >= RELEASE_STEP_BYTES) {
+        if (!DiskFullException.indicatesFullDisk(error) && reservedSpace.freeBytes() >= RELEASE_STEP_BYTES) {
             throw error;
         }
-        if (use == Use.SMALL_FILE && reservedSpace.freeBytes() > smallFilesBytes + logBytes) {
+        if (use == Use.SMALL_FILE && reservedSpace.freeBytes() > smallFileReserveBytes + aofReserveBytes) {
             noInodesUntilNs = System.nanoTime() + NO_INODES_BACKOFF_NS;
         }
-        long keptBytes = use == Use.LOG ? smallFilesBytes : 0;
+        long keptBytes = use == Use.LOG ? smallFileReserveBytes : 0;
         if (heldBytes <= keptBytes) {
             throw new DiskFullException(error);
         }
         heldBytes = Math.max(keptBytes, heldBytes - RELEASE_STEP_BYTES);
-        publishState();
+        publishDiskFullState();
         reservedSpace.resize(heldBytes);
     }
 
     /// Completes the reserve if there is room for it, for the writes that wait, and for some more writes.
     private void refill() {
-        long wantedBytes = smallFilesBytes + logBytes;
+        long wantedBytes = smallFileReserveBytes + aofReserveBytes;
         boolean fits = wantedBytes <= heldBytes
                 || reservedSpace.freeBytes() >= wantedBytes - heldBytes + fileProgress.lagBytes() + wantedBytes / 8;
         if (fits && reservedSpace.resize(wantedBytes)) {
             heldBytes = wantedBytes;
         }
-        publishState();
+        publishDiskFullState();
     }
 
-    private void publishState() {
+    private void publishDiskFullState() {
         boolean isShort = needsRefill();
-        long forLog = Math.max(0, heldBytes - smallFilesBytes);
-        fileProgress.setReservedBytes(
-                logBytes == 0 ? FileProgress.UNLIMITED_BYTES : (long) (forLog * JOURNAL_BYTES_PER_FILE_BYTE));
-        if (isFull != (isShort && logBytes > 0)) {
-            isFull = !isFull;
-            listener.onDiskFullChanged(isFull);
+        long forLog = Math.max(0, heldBytes - smallFileReserveBytes);
+        fileProgress.setDiskReserveBytes(
+                aofReserveBytes == 0 ? FileProgress.UNLIMITED_BYTES : (long) (forLog * JOURNAL_BYTES_PER_FILE_BYTE));
+        if (isDiskFull != (isShort && aofReserveBytes > 0)) {
+            isDiskFull = !isDiskFull;
+            listener.onDiskFullChanged(isDiskFull);
             logDiskFullChange();
         }
         if (isShort && !isRefilling) {
@@ -150,15 +151,16 @@ public final class DiskReserve implements AutoCloseable {
     }
 
     private boolean needsRefill() {
-        return heldBytes < smallFilesBytes + logBytes || System.nanoTime() - noInodesUntilNs < 0;
+        return heldBytes < smallFileReserveBytes + aofReserveBytes || System.nanoTime() - noInodesUntilNs < 0;
     }
 
     private void logDiskFullChange() {
-        if (isFull) {
+        if (isDiskFull) {
             LOG.log(
                     Level.WARNING,
                     "The disk is full: this node refuses writes until about {0} MB and some inodes are free. Reads continue",
-                    Long.toString(Math.ceilDiv((smallFilesBytes + logBytes) * 9 / 8 - heldBytes, 1 << 20)));
+                    Long.toString(
+                            Math.ceilDiv((smallFileReserveBytes + aofReserveBytes) * 9 / 8 - heldBytes, 1 << 20)));
         } else {
             LOG.log(Level.INFO, "The disk no longer prevents writes");
         }
@@ -174,7 +176,7 @@ public final class DiskReserve implements AutoCloseable {
         if (isOpen) {
             refill();
         }
-        isRefilling = isOpen && (isFull || needsRefill());
+        isRefilling = isOpen && (isDiskFull || needsRefill());
         return !isRefilling;
     }
 

@@ -83,7 +83,7 @@ public final class EpochTable {
     }
 
     /// This table as it was when the journal ended at `end`: without the epochs that begin there or later.
-    public EpochTable before(long end) {
+    public EpochTable truncatedAt(long end) {
         return new EpochTable(
                 starts.stream().filter(start -> start.offset() < end).toList());
     }

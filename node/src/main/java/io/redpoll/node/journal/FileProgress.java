@@ -20,14 +20,14 @@ public final class FileProgress {
     private static final long NO_FILE = -1;
 
     private final LongSupplier journalEnd;
-    private final BacklogLimits limits;
+    private final BacklogLimits backlogLimits;
     private final List<LongConsumer> durableListeners = new CopyOnWriteArrayList<>();
     private Runnable congestionListener = () -> {};
 
-    private volatile long written = NO_FILE;
-    private volatile long reservedBytes = UNLIMITED_BYTES;
-    private volatile Runnable reservedEndListener = () -> {};
-    private volatile long durableEnd;
+    private volatile long writtenPosition = NO_FILE;
+    private volatile long diskReserveBytes = UNLIMITED_BYTES;
+    private volatile Runnable reservedPositionListener = () -> {};
+    private volatile long durablePosition;
     private volatile boolean hasFile;
     private volatile boolean isCongested;
     private volatile long resetGeneration;
@@ -39,39 +39,39 @@ public final class FileProgress {
     private long pendingSnapshotBytes;
 
     /// @param journalEnd the position at which the next record will begin
-    FileProgress(LongSupplier journalEnd, BacklogLimits limits) {
-        this.limits = limits;
+    FileProgress(LongSupplier journalEnd, BacklogLimits backlogLimits) {
+        this.backlogLimits = backlogLimits;
         this.journalEnd = journalEnd;
     }
 
     /// The position up to which the records are on disk. With `appendfsync no`, this is the position of the last
     /// rewrite or shutdown. It is 0 while the journal's current history cannot be loaded from any file.
     public long durable() {
-        return durableEnd;
+        return durablePosition;
     }
 
     /// The position up to which the records were passed to the operating system: they survive a crash of the process,
     /// but not of the machine.
-    public long written() {
-        return Math.max(0, written);
+    public long writtenPosition() {
+        return Math.max(0, writtenPosition);
     }
 
     /// The position up to which the records are written, or have space on the disk even if it is full: see
     /// [DiskReserve].
-    public long reservedEnd() {
-        long writtenEnd = written;
-        return writtenEnd == NO_FILE ? Long.MAX_VALUE : writtenEnd + reservedBytes;
+    public long diskReservedPosition() {
+        long writtenEnd = writtenPosition;
+        return writtenEnd == NO_FILE ? Long.MAX_VALUE : writtenEnd + diskReserveBytes;
     }
 
-    /// Sets the listener that is called when [#reservedEnd()] may have advanced. It must not block.
-    public void setReservedEndListener(Runnable listener) {
-        reservedEndListener = listener;
+    /// Sets the listener that is called when [#diskReservedPosition()] may have advanced. It must not block.
+    public void setReservedPositionListener(Runnable listener) {
+        reservedPositionListener = listener;
     }
 
-    /// Reports for how many bytes of the journal there is space beyond [#written()].
-    void setReservedBytes(long bytes) {
-        reservedBytes = bytes;
-        reservedEndListener.run();
+    /// Reports for how many bytes of the journal there is space beyond [#writtenPosition()].
+    void setDiskReserveBytes(long bytes) {
+        diskReserveBytes = bytes;
+        reservedPositionListener.run();
     }
 
     /// Whether a file contains the journal's current history, so that [#durable()] will advance. False without
@@ -83,14 +83,14 @@ public final class FileProgress {
 
     /// How many bytes the file is behind; 0 if there is none.
     public long lagBytes() {
-        long writtenEnd = written;
+        long writtenEnd = writtenPosition;
         return writtenEnd == NO_FILE ? 0 : Math.max(0, journalEnd.getAsLong() - writtenEnd);
     }
 
     /// How many bytes of the journal and of a snapshot are still in memory, waiting to be written to disk. May be
     /// slightly out of date.
     public synchronized long unwrittenBytes() {
-        return pendingSnapshotBytes + (written == NO_FILE ? 0 : lastChunkStart - written);
+        return pendingSnapshotBytes + (writtenPosition == NO_FILE ? 0 : lastChunkStart - writtenPosition);
     }
 
     /// Whether the disk is so far behind that writes must pause, to limit the memory that unwritten data takes.
@@ -120,11 +120,11 @@ public final class FileProgress {
     void markWrittenTo(long position, long reportedGeneration) {
         synchronized (this) {
             if (reportedGeneration == resetGeneration) {
-                written = position;
+                writtenPosition = position;
                 updateCongestion();
             }
         }
-        reservedEndListener.run();
+        reservedPositionListener.run();
     }
 
     /// Reports how many bytes of a snapshot are in memory, waiting to be written. They also count towards
@@ -139,7 +139,7 @@ public final class FileProgress {
             if (reportedGeneration != resetGeneration) {
                 return;
             }
-            durableEnd = position;
+            durablePosition = position;
             hasFile = true;
         }
         notifyDurableListeners();
@@ -147,8 +147,8 @@ public final class FileProgress {
 
     void markNoFile() {
         synchronized (this) {
-            written = NO_FILE;
-            durableEnd = 0;
+            writtenPosition = NO_FILE;
+            durablePosition = 0;
             hasFile = false;
             updateCongestion();
         }
@@ -164,18 +164,18 @@ public final class FileProgress {
     /// Called with the journal's lock, when the journal was reset to this position. [#notifyDurableListeners()]
     /// must follow without that lock.
     synchronized void onJournalReset(long position) {
-        durableEnd = 0;
+        durablePosition = 0;
         hasFile = false;
         long next = resetGeneration + 1;
         resetGeneration = next;
-        if (written != NO_FILE) {
-            written = position;
+        if (writtenPosition != NO_FILE) {
+            writtenPosition = position;
         }
         onChunkAdded(position);
     }
 
     void notifyDurableListeners() {
-        long position = durableEnd;
+        long position = durablePosition;
         for (var listener : durableListeners) {
             listener.accept(position);
         }
@@ -187,7 +187,7 @@ public final class FileProgress {
     private void updateCongestion() {
         long lag = unwrittenBytes();
         boolean before = isCongested;
-        long lagMax = limits.capLagIfMemoryExhausted(LAG_BYTES_MAX);
+        long lagMax = backlogLimits.capLagIfMemoryExhausted(LAG_BYTES_MAX);
         isCongested = lag > (before ? lagMax / 2 : lagMax);
         if (isCongested != before) {
             congestionListener.run();

@@ -59,7 +59,7 @@ public final class Frame {
     }
 
     /// Bytes from this frame to the next.
-    public static int size(long frame) {
+    public static int totalBytes(long frame) {
         return sizeForPayload(payloadLength(frame));
     }
 
@@ -88,7 +88,7 @@ public final class Frame {
 
     /// Makes the frame visible to readers by writing its length. The rest of the frame must already be written. Pairs
     /// with the acquire in [#payloadLength(long)].
-    static void publish(long frame, int length) {
+    static void publishToReaders(long frame, int length) {
         LENGTH_HANDLE.setRelease(ALL_MEMORY, frame, length);
     }
 

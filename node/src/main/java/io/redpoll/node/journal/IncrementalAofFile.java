@@ -76,7 +76,7 @@ final class IncrementalAofFile {
     /// Like [#sync()], but removes the new bytes if it fails: see [Disk#syncOrTruncate]. Only for the writer's thread.
     ///
     /// @param path the file's current name
-    void syncOrTruncate(Disk disk, Path path) throws IOException {
+    void syncOrTruncateOnFailure(Disk disk, Path path) throws IOException {
         disk.syncOrTruncate(file, path, syncedBytes);
         syncedBytes = fileBytes.get();
     }

@@ -46,13 +46,13 @@ public final class Journal implements AutoCloseable {
     static final int CHUNK_BYTES = 1 << 20;
 
     private static final int SPARE_CHUNKS_MAX = 4;
-    private static final long SPARES_UNUSED_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long SPARE_CHUNK_IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(2);
     private static final int FRAME_GROUP_BYTES_MAX = 64 << 10;
-    private static final VarHandle SLEEPERS;
+    private static final VarHandle SLEEPING_READER_COUNT_HANDLE;
 
     static {
         try {
-            SLEEPERS = MethodHandles.lookup()
+            SLEEPING_READER_COUNT_HANDLE = MethodHandles.lookup()
                     .findVarHandle(Journal.class, "sleepers", int.class)
                     .withInvokeExactBehavior();
         } catch (ReflectiveOperationException impossible) {
@@ -61,15 +61,15 @@ public final class Journal implements AutoCloseable {
     }
 
     private final int chunkBytes;
-    private final BacklogLimits limits;
+    private final BacklogLimits backlogLimits;
     private final ChunkMemory memory = new ChunkMemory();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition currentChunkChanged = lock.newCondition();
     private final FileProgress fileProgress;
 
     private volatile Chunk currentChunk;
-    private volatile boolean isActive;
-    private volatile boolean isFedByMaster;
+    private volatile boolean isRecording;
+    private volatile boolean isReplicatingFromMaster;
     private volatile JournalConfig config;
     private volatile EpochTable epochs = EpochTable.EMPTY;
     private volatile Reader[] readers = {};
@@ -110,8 +110,8 @@ public final class Journal implements AutoCloseable {
     }
 
     Journal(JournalConfig config, int chunkBytes, MemoryCeiling ceiling) {
-        this.limits = new BacklogLimits(ceiling);
-        this.fileProgress = new FileProgress(this::end, limits);
+        this.backlogLimits = new BacklogLimits(ceiling);
+        this.fileProgress = new FileProgress(this::end, backlogLimits);
         this.config = config;
         this.chunkBytes = chunkBytes;
         oldestChunk = newChunk(chunkBytes);
@@ -121,14 +121,14 @@ public final class Journal implements AutoCloseable {
     }
 
     /// Whether anybody needs the records. If not, changes need not be appended.
-    public boolean isActive() {
-        return isActive;
+    public boolean isRecording() {
+        return isRecording;
     }
 
     /// From now on, every change must be appended. Earlier changes are in no journal, so the caller locks a slot
     /// before it relies on the slot's records.
-    public void activate() {
-        isActive = true;
+    public void startRecording() {
+        isRecording = true;
     }
 
     /// Applies the settings that may change while the process runs: the limits of memory, and `appendfsync`.
@@ -158,7 +158,7 @@ public final class Journal implements AutoCloseable {
         if (start + size > chunk.capacity) {
             return appendToNextChunk(chunk, start, db, slot, flags, address, length);
         }
-        return write(chunk, start, db, slot, flags, address, length);
+        return writeFrame(chunk, start, db, slot, flags, address, length);
     }
 
     private long appendToNextChunk(
@@ -175,15 +175,15 @@ public final class Journal implements AutoCloseable {
                 start = chunk.reserve(size);
             }
         }
-        return write(chunk, start, db, slot, flags, address, length);
+        return writeFrame(chunk, start, db, slot, flags, address, length);
     }
 
-    private long write(Chunk chunk, long start, int db, int slot, int flags, long address, int length) {
+    private long writeFrame(Chunk chunk, long start, int db, int slot, int flags, long address, int length) {
         long frame = chunk.address + start;
         long end = chunk.startPosition + start + Frame.sizeForPayload(length);
         Frame.writeHeader(frame, db, slot, flags);
         Memory.copy(address, Frame.payloadAddress(frame), length);
-        Frame.publish(frame, length);
+        Frame.publishToReaders(frame, length);
         if (sleepers != 0) {
             wakeAllReaders();
         }
@@ -252,8 +252,8 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    void addToSleeperCount(int change) {
-        int ignored = (int) SLEEPERS.getAndAdd(this, change);
+    void addToSleepingReaderCount(int change) {
+        int ignored = (int) SLEEPING_READER_COUNT_HANDLE.getAndAdd(this, change);
     }
 
     /// Appends frames at the positions they have in the master's journal. Only one thread may append.
@@ -266,14 +266,14 @@ public final class Journal implements AutoCloseable {
     public long appendFrames(long offset, long address, long length) {
         requireEndsAt(offset);
         Frame.requireWholeFrames(address, length);
-        if (!isFedByMaster) {
-            isFedByMaster = true;
+        if (!isReplicatingFromMaster) {
+            isReplicatingFromMaster = true;
         }
         long done = 0;
         while (done < length) {
-            long groupBytes = Frame.size(address + done);
+            long groupBytes = Frame.totalBytes(address + done);
             while (done + groupBytes < length) {
-                long longer = groupBytes + Frame.size(address + done + groupBytes);
+                long longer = groupBytes + Frame.totalBytes(address + done + groupBytes);
                 if (longer > FRAME_GROUP_BYTES_MAX) {
                     break;
                 }
@@ -296,8 +296,8 @@ public final class Journal implements AutoCloseable {
     }
 
     /// Whether the latest records have come from a master, and not from clients of this node.
-    boolean isFedByMaster() {
-        return isFedByMaster;
+    boolean isReplicatingFromMaster() {
+        return isReplicatingFromMaster;
     }
 
     private void appendFrameGroup(long address, int groupBytes) {
@@ -312,13 +312,13 @@ public final class Journal implements AutoCloseable {
                 start = chunk.reserve(groupBytes);
             }
         }
-        for (int at = 0; at < groupBytes; at += Frame.size(address + at)) {
+        for (int at = 0; at < groupBytes; at += Frame.totalBytes(address + at)) {
             addEpochOf(address + at, chunk.startPosition + start + at);
         }
         // Readers reach the later frames only after the first one, whose length is written last.
         long frame = chunk.address + start;
         Memory.copy(address + 4, frame + 4, groupBytes - 4);
-        Frame.publish(frame, Frame.payloadLength(address));
+        Frame.publishToReaders(frame, Frame.payloadLength(address));
         wakeSleepingReaders();
     }
 
@@ -351,7 +351,7 @@ public final class Journal implements AutoCloseable {
     public long publishedEnd() {
         lock.lock();
         try {
-            advanceToUnpublished();
+            advancePublishedEnd();
             return publishedEndChunk.startPosition + publishedBytesInChunk;
         } finally {
             lock.unlock();
@@ -360,7 +360,7 @@ public final class Journal implements AutoCloseable {
 
     /// Advances to the first frame that is not published yet.
     @GuardedBy("lock")
-    private void advanceToUnpublished() {
+    private void advancePublishedEnd() {
         while (true) {
             var chunk = publishedEndChunk;
             while (publishedBytesInChunk < chunk.capacity) {
@@ -409,7 +409,7 @@ public final class Journal implements AutoCloseable {
     /// @param epoch newer than all in [#epochs()], or equal to the last one if the coordinator differs
     /// @param coordinator the id of the epoch's creator, at most 128 bytes
     /// @return the position after the record
-    public long begin(long epoch, String coordinator) {
+    public long beginEpoch(long epoch, String coordinator) {
         var name = coordinator.getBytes(StandardCharsets.UTF_8);
         if (name.length > EpochTable.COORDINATOR_BYTES_MAX) {
             throw new IllegalArgumentException("a coordinator's name of %d bytes".formatted(name.length));
@@ -417,7 +417,7 @@ public final class Journal implements AutoCloseable {
         if (!epochs.canAppendEpoch(epoch, coordinator)) {
             throw new IllegalArgumentException("epoch %d is not newer than %d".formatted(epoch, epochs.epoch()));
         }
-        isFedByMaster = false;
+        isReplicatingFromMaster = false;
         int length = Long.BYTES + name.length;
         try (var arena = Arena.ofConfined()) {
             long payload = arena.allocate(length, 8).address();
@@ -430,17 +430,17 @@ public final class Journal implements AutoCloseable {
     }
 
     /// Empties the journal and moves it to another position, after loading and after a full resynchronization. All
-    /// readers are [lost][Reader#isLost()]. No thread may append meanwhile, so once the node serves clients, call
-    /// it under all slot locks.
+    /// readers are [lost][Reader#hasLostPosition()]. No thread may append meanwhile, so once the node serves
+    /// clients, call it under all slot locks.
     public void resetTo(long offset, EpochTable epochs) {
         var dropped = new ArrayList<Chunk>();
         lock.lock();
         try {
             for (var reader : readers) {
-                reader.markLost();
+                reader.markPositionLost();
             }
             var last = currentChunk;
-            last.sealedBytes = Math.min(last.close(), last.capacity);
+            last.sealedBytes = Math.min(last.stopReservations(), last.capacity);
             var fresh = newChunk(chunkBytes);
             fresh.open(offset, 0);
             for (@Nullable Chunk chunk = oldestChunk; chunk != null; chunk = chunk.next) {
@@ -511,7 +511,7 @@ public final class Journal implements AutoCloseable {
         lock.lock();
         try {
             next = passed.next;
-            if (next == null || reader.isLost()) {
+            if (next == null || reader.hasLostPosition()) {
                 return null;
             }
             if (passed == publishedEndChunk) {
@@ -522,7 +522,7 @@ public final class Journal implements AutoCloseable {
             next.readerCount++;
             reader.setChunk(next);
             dropped = new ArrayList<>(dropConsumedChunks(0));
-            unpin(passed, dropped);
+            unpinChunk(passed, dropped);
         } finally {
             lock.unlock();
         }
@@ -530,13 +530,13 @@ public final class Journal implements AutoCloseable {
         return next;
     }
 
-    void close(Reader reader, Chunk readerChunk) {
+    void closeReader(Reader reader, Chunk readerChunk) {
         List<Chunk> dropped;
         lock.lock();
         try {
             readers = Arrays.stream(readers).filter(each -> each != reader).toArray(Reader[]::new);
             dropped = new ArrayList<>();
-            unpin(readerChunk, dropped);
+            unpinChunk(readerChunk, dropped);
             dropped.addAll(dropConsumedChunks(0));
         } finally {
             lock.unlock();
@@ -544,7 +544,7 @@ public final class Journal implements AutoCloseable {
         recycleChunks(dropped);
     }
 
-    private void unpin(Chunk chunk, List<Chunk> dropped) {
+    private void unpinChunk(Chunk chunk, List<Chunk> dropped) {
         chunk.readerCount--;
         if (chunk.isDropped && chunk.readerCount == 0) {
             dropped.add(chunk);
@@ -558,10 +558,10 @@ public final class Journal implements AutoCloseable {
             if (chunkStartAtLastTrim != currentChunk.startPosition) {
                 chunkStartAtLastTrim = currentChunk.startPosition;
                 chunkUnchangedSinceNs = nowNs;
-            } else if (nowNs - chunkUnchangedSinceNs > SPARES_UNUSED_NS_MAX) {
-                freeSpares();
+            } else if (nowNs - chunkUnchangedSinceNs > SPARE_CHUNK_IDLE_NS_MAX) {
+                freeSpareChunks();
             }
-            boolean isGraceOver = limits.isGraceOver(nowNs);
+            boolean isGraceOver = backlogLimits.isLargeRecordGraceOver(nowNs);
             if (isClosed || !isShortOfMemory(0)) {
                 return;
             }
@@ -569,7 +569,7 @@ public final class Journal implements AutoCloseable {
             dropLaggingReaders(currentChunk.startPosition);
             if (isGraceOver) {
                 for (var reader : readers) {
-                    reader.markLostIfBefore(currentChunk.startPosition - limits.lagBytesMax());
+                    reader.markLostIfBefore(currentChunk.startPosition - backlogLimits.lagBytesMax());
                 }
             }
             recycleChunks(dropConsumedChunks(0));
@@ -581,7 +581,7 @@ public final class Journal implements AutoCloseable {
 
     private boolean isShortOfMemory(long neededBytes) {
         long held = memory.allocatedBytes();
-        return limits.backlogBytesMax(held - neededBytes) < held;
+        return backlogLimits.backlogBytesMax(held - neededBytes) < held;
     }
 
     /// Adds an empty chunk after a large record, because the last chunk cannot be freed.
@@ -596,7 +596,7 @@ public final class Journal implements AutoCloseable {
 
     private void dropLaggingReaders(long end) {
         long configured = config.replicaLagBytesMax();
-        long lagMax = Math.min(configured > 0 ? configured : Long.MAX_VALUE, limits.lagBytesMax());
+        long lagMax = Math.min(configured > 0 ? configured : Long.MAX_VALUE, backlogLimits.lagBytesMax());
         if (lagMax < Long.MAX_VALUE) {
             for (var reader : readers) {
                 reader.markLostIfLagging(lagMax, end);
@@ -610,7 +610,7 @@ public final class Journal implements AutoCloseable {
     @GuardedBy("lock")
     private List<Chunk> dropConsumedChunks(long neededBytes) {
         long keptFrom = currentChunk.startPosition
-                - limits.backlogBytesMax(currentChunk.startPosition - oldestChunk.startPosition - neededBytes);
+                - backlogLimits.backlogBytesMax(currentChunk.startPosition - oldestChunk.startPosition - neededBytes);
         List<Chunk> dropped = List.of();
         while (true) {
             var oldest = oldestChunk;
@@ -621,7 +621,7 @@ public final class Journal implements AutoCloseable {
                     || hasActiveReader(oldest)) {
                 return dropped;
             }
-            advanceToUnpublished();
+            advancePublishedEnd();
             if (publishedEndChunk == oldest) {
                 return dropped; // an append to it is still in progress
             }
@@ -635,7 +635,7 @@ public final class Journal implements AutoCloseable {
 
     private boolean hasActiveReader(Chunk chunk) {
         for (var reader : readers) {
-            if (!reader.isLost() && reader.chunk() == chunk) {
+            if (!reader.hasLostPosition() && reader.chunk() == chunk) {
                 return true;
             }
         }
@@ -651,7 +651,7 @@ public final class Journal implements AutoCloseable {
 
     private void recycleChunks(List<Chunk> dropped) {
         for (var chunk : dropped) {
-            if (chunk.capacity != chunkBytes || spareCount() >= SPARE_CHUNKS_MAX) {
+            if (chunk.capacity != chunkBytes || spareChunkCount() >= SPARE_CHUNKS_MAX) {
                 memory.free(chunk.address, chunk.capacity);
                 continue;
             }
@@ -666,14 +666,14 @@ public final class Journal implements AutoCloseable {
     }
 
     @GuardedBy("lock")
-    private void freeSpares() {
+    private void freeSpareChunks() {
         for (var chunk : spareChunks) {
             memory.free(chunk.address, chunk.capacity);
         }
         spareChunks.clear();
     }
 
-    private int spareCount() {
+    private int spareChunkCount() {
         lock.lock();
         try {
             return spareChunks.size();
@@ -696,7 +696,7 @@ public final class Journal implements AutoCloseable {
             for (@Nullable Chunk chunk = oldestChunk; chunk != null; chunk = chunk.next) {
                 memory.free(chunk.address, chunk.capacity);
             }
-            freeSpares();
+            freeSpareChunks();
         } finally {
             lock.unlock();
         }

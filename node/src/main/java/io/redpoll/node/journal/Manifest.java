@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param base the data before the first increment; null if there was none
 /// @param increments ascending
-/// @param history files that will be removed
-public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry> history) {
+/// @param obsoleteFiles files that will be removed
+public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry> obsoleteFiles) {
     static final Manifest EMPTY = new Manifest(null, List.of(), List.of());
     static final String TEMPORARY_PREFIX = "temp-";
 
@@ -47,10 +47,10 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
 
     Entry nextIncrement(String prefix) {
         long sequence = increments.isEmpty() ? 1 : increments.getLast().sequence() + 1;
-        return incrementOf(prefix, sequence);
+        return incrementWithSequence(prefix, sequence);
     }
 
-    static Entry incrementOf(String prefix, long sequence) {
+    static Entry incrementWithSequence(String prefix, long sequence) {
         return new Entry(prefix + "." + sequence + ".incr.aof", sequence);
     }
 
@@ -62,12 +62,12 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     Manifest withIncrement(Entry entry) {
         var longer = new ArrayList<>(increments);
         longer.add(entry);
-        return new Manifest(base, List.copyOf(longer), history);
+        return new Manifest(base, List.copyOf(longer), obsoleteFiles);
     }
 
     /// This manifest with a new base and the `kept` increments. All other files become history.
     Manifest withNewBase(Entry newBase, List<Entry> kept) {
-        var old = new ArrayList<>(history);
+        var old = new ArrayList<>(obsoleteFiles);
         if (base != null) {
             old.add(base);
         }
@@ -82,7 +82,7 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     /// The log without the increments after `last`, which become history.
     Manifest upToIncrement(Entry last) {
         int count = increments.indexOf(last) + 1;
-        var old = new ArrayList<>(history);
+        var old = new ArrayList<>(obsoleteFiles);
         old.addAll(increments.subList(count, increments.size()));
         return new Manifest(base, List.copyOf(increments.subList(0, count)), List.copyOf(old));
     }
@@ -187,7 +187,7 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
         if (base != null) {
             appendEntryLine(text, base, 'b');
         }
-        history.forEach(entry -> appendEntryLine(text, entry, 'h'));
+        obsoleteFiles.forEach(entry -> appendEntryLine(text, entry, 'h'));
         increments.forEach(entry -> appendEntryLine(text, entry, 'i'));
         var sum = checksumOf(new String(text.toString().getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1));
         return text.insert(0, HEADER_PREFIX + "crc=" + sum + "\n").toString();
@@ -205,11 +205,11 @@ public record Manifest(@Nullable Entry base, List<Entry> increments, List<Entry>
     }
 
     /// Deletes the history files, and then removes their lines from the manifest.
-    Manifest deleteHistoryFiles(Disk disk, Path directory, String prefix) throws IOException {
-        if (history.isEmpty()) {
+    Manifest deleteObsoleteFiles(Disk disk, Path directory, String prefix) throws IOException {
+        if (obsoleteFiles.isEmpty()) {
             return this;
         }
-        for (var entry : history) {
+        for (var entry : obsoleteFiles) {
             disk.delete(directory.resolve(entry.name()));
             AofEdits.deleteAcceptedMarker(disk, directory.resolve(entry.name()));
         }

@@ -52,7 +52,7 @@ public record NodeState(String nodeId, String shardId, long promisedEpoch, Strin
         return state;
     }
 
-    public NodeState withShard(String id) {
+    public NodeState withShardId(String id) {
         return new NodeState(nodeId, id, promisedEpoch, coordinator);
     }
 

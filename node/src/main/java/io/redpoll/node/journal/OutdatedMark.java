@@ -30,14 +30,14 @@ public record OutdatedMark(JournalConfig config, Disk disk) {
     void write(String shardId) throws IOException {
         var manifest = Manifest.read(disk, config.appendDirectoryPath(), config.appendFileName());
         if (!manifest.increments().isEmpty() && !appliesTo(manifest)) {
-            disk.replaceAtomically(markPath(), describeLogEnd(manifest) + shardId);
+            disk.replaceAtomically(markPath(), describeAofEnd(manifest) + shardId);
         }
     }
 
     boolean appliesTo(Manifest manifest) throws IOException {
         return !manifest.increments().isEmpty()
                 && disk.exists(markPath())
-                && disk.readText(markPath()).startsWith(describeLogEnd(manifest));
+                && disk.readText(markPath()).startsWith(describeAofEnd(manifest));
     }
 
     /// The shard in a mark that is set.
@@ -46,7 +46,7 @@ public record OutdatedMark(JournalConfig config, Disk disk) {
         return text.substring(text.indexOf('\n') + 1);
     }
 
-    private String describeLogEnd(Manifest manifest) throws IOException {
+    private String describeAofEnd(Manifest manifest) throws IOException {
         var name = manifest.increments().getLast().name();
         return name + " bytes=" + disk.size(config.appendDirectoryPath().resolve(name)) + "\n";
     }

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 /// }
 /// ```
 ///
-/// One thread polls, awaits and closes. Any thread may ask [#position()] and [#isLost()].
+/// One thread polls, awaits and closes. Any thread may ask [#position()] and [#hasLostPosition()].
 public final class Reader implements AutoCloseable {
     private final Journal journal;
-    private final boolean isDroppable;
+    private final boolean isDroppedIfLagging;
     private final AtomicBoolean isAsleep = new AtomicBoolean();
 
     /// The chunk that this reader keeps in memory; changed under the journal's lock.
@@ -25,33 +25,33 @@ public final class Reader implements AutoCloseable {
     private long offsetInChunk;
     private int polledBytes;
     private volatile long position;
-    private volatile boolean isLost;
+    private volatile boolean hasLostPosition;
     private volatile @Nullable Thread sleepingThread;
-    private final Runnable unparkTask = this::unparkSleeper;
+    private final Runnable unparkTask = this::unparkSleepingThread;
     private volatile Runnable onWake = unparkTask;
     private boolean isClosed;
 
-    Reader(Journal journal, Chunk chunk, long offsetInChunk, boolean isDroppable) {
+    Reader(Journal journal, Chunk chunk, long offsetInChunk, boolean isDroppedIfLagging) {
         this.journal = journal;
         this.chunk = chunk;
         this.offsetInChunk = offsetInChunk;
         this.position = chunk.startPosition + offsetInChunk;
-        this.isDroppable = isDroppable;
+        this.isDroppedIfLagging = isDroppedIfLagging;
     }
 
     /// Advances past the frames of the last poll and finds the next frames.
     ///
     /// @param bytesMax the most bytes to return at once; a larger frame is returned alone
-    /// @return false if there is nothing new, or the reader [is lost][#isLost()]
+    /// @return false if there is nothing new, or the reader [is lost][#hasLostPosition()]
     public boolean poll(int bytesMax) {
         offsetInChunk += polledBytes;
         polledBytes = 0;
-        if (isLost) {
+        if (hasLostPosition) {
             return false;
         }
         position = chunk.startPosition + offsetInChunk;
         while (true) {
-            polledBytes = publishedBytes(bytesMax);
+            polledBytes = measurePublishedFrames(bytesMax);
             if (polledBytes > 0) {
                 return true;
             }
@@ -66,7 +66,7 @@ public final class Reader implements AutoCloseable {
         }
     }
 
-    private int publishedBytes(int bytesMax) {
+    private int measurePublishedFrames(int bytesMax) {
         long found = 0;
         while (offsetInChunk + found < chunk.capacity) {
             int payload = Frame.payloadLength(chunk.address + offsetInChunk + found);
@@ -104,8 +104,8 @@ public final class Reader implements AutoCloseable {
 
     /// Whether the next bytes are not available any more, because the reader fell too far behind or the journal was
     /// reset. This is final; close the reader. Frames of the last poll may still be read until then.
-    public boolean isLost() {
-        return isLost;
+    public boolean hasLostPosition() {
+        return hasLostPosition;
     }
 
     /// Sleeps until something is appended after the last poll, the reader is lost, or the time has passed. May return
@@ -121,7 +121,7 @@ public final class Reader implements AutoCloseable {
         if (runOnNextAppend(unparkTask) && !hasWork.getAsBoolean()) {
             LockSupport.parkNanos(this, nanos);
         }
-        endSleep();
+        clearAsleepFlag();
     }
 
     /// Like [#awaitAppend(long)] for a thread that must not block: the next append runs a task, once.
@@ -129,34 +129,34 @@ public final class Reader implements AutoCloseable {
     /// @param task run by the thread that appends; must not block
     /// @return false if there may be something to poll already; the task may then run, too
     public boolean runOnNextAppend(Runnable task) {
-        endSleep();
+        clearAsleepFlag();
         onWake = task;
-        journal.addToSleeperCount(1);
+        journal.addToSleepingReaderCount(1);
         isAsleep.set(true);
         // Pairs with append, which advances the tail before it checks for sleeping readers.
-        if (!isLost && journal.end() == endPosition()) {
+        if (!hasLostPosition && journal.end() == endPosition()) {
             return true;
         }
-        endSleep();
+        clearAsleepFlag();
         return false;
     }
 
-    private void unparkSleeper() {
+    private void unparkSleepingThread() {
         LockSupport.unpark(sleepingThread);
     }
 
     /// Returns whether the reader was asleep.
-    private boolean endSleep() {
+    private boolean clearAsleepFlag() {
         if (!isAsleep.get() || !isAsleep.compareAndSet(true, false)) {
             return false;
         }
-        journal.addToSleeperCount(-1);
+        journal.addToSleepingReaderCount(-1);
         return true;
     }
 
     /// Ends a sleep early. Any thread may call it.
     public void wake() {
-        if (endSleep()) {
+        if (clearAsleepFlag()) {
             onWake.run();
         }
     }
@@ -169,26 +169,26 @@ public final class Reader implements AutoCloseable {
         return chunk;
     }
 
-    void markLost() {
-        isLost = true;
+    void markPositionLost() {
+        hasLostPosition = true;
     }
 
     /// Marks the reader as lost if it is too far behind. Called under the journal's lock. The largest unread record is
     /// not counted, because a single record above the limit does not mean that the reader is slow.
     void markLostIfLagging(long lagBytesMax, long journalEnd) {
-        if (isDroppable
-                && !isLost
+        if (isDroppedIfLagging
+                && !hasLostPosition
                 && journalEnd - position > lagBytesMax
                 && journalEnd - position - largestUnreadChunkBytes() > lagBytesMax) {
-            isLost = true;
+            hasLostPosition = true;
             wake();
         }
     }
 
     /// Marks the reader as lost if it has not reached a position. Called under the journal's lock.
     void markLostIfBefore(long positionMin) {
-        if (isDroppable && position < positionMin) {
-            isLost = true;
+        if (isDroppedIfLagging && position < positionMin) {
+            hasLostPosition = true;
         }
     }
 
@@ -204,8 +204,8 @@ public final class Reader implements AutoCloseable {
     public void close() {
         if (!isClosed) {
             isClosed = true;
-            endSleep();
-            journal.close(this, chunk);
+            clearAsleepFlag();
+            journal.closeReader(this, chunk);
         }
     }
 }

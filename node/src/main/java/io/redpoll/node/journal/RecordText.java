@@ -24,14 +24,14 @@ public final class RecordText {
     private int selectedDb = NO_DB;
 
     /// Makes the next record begin with SELECT, because a new reader does not know the database.
-    public void begin() {
+    public void resetSelectedDb() {
         selectedDb = NO_DB;
     }
 
     /// Writes one frame; writes nothing if it is not a command.
     ///
     /// @param frame the address of the frame
-    public void write(long frame, Sink to) {
+    public void writeAsCommands(long frame, Sink to) {
         int flags = Frame.flags(frame);
         if ((flags & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) != 0) {
             return;

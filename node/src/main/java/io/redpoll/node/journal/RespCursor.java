@@ -20,19 +20,19 @@ final class RespCursor {
 
     private final long address;
     private final long fileBytes;
-    private final IntUnaryOperator argumentsNeeded;
+    private final IntUnaryOperator argumentCountToKeep;
     private Slice[] arguments = new Slice[8];
     private int argumentCount;
     private long errorOffset;
-    private long headerNumber;
+    private long lastHeaderValue;
 
     RespCursor(long address, long fileBytes) {
         this(address, fileBytes, count -> count);
     }
 
-    /// @param argumentsNeeded see [CommandSink#argumentsNeeded(int)]
-    RespCursor(long address, long fileBytes, IntUnaryOperator argumentsNeeded) {
-        this.argumentsNeeded = argumentsNeeded;
+    /// @param argumentCountToKeep see [CommandSink#argumentCountToKeep(int)]
+    RespCursor(long address, long fileBytes, IntUnaryOperator argumentCountToKeep) {
+        this.argumentCountToKeep = argumentCountToKeep;
         this.address = address;
         this.fileBytes = fileBytes;
         Arrays.setAll(arguments, i -> new Slice());
@@ -46,11 +46,12 @@ final class RespCursor {
         if (at < 0) {
             return at;
         }
-        if (headerNumber < 1 || headerNumber > Integer.MAX_VALUE) { // SREM for SPOP has as many arguments as members
+        if (lastHeaderValue < 1
+                || lastHeaderValue > Integer.MAX_VALUE) { // SREM for SPOP has as many arguments as members
             return markMalformed(from);
         }
-        argumentCount = (int) headerNumber;
-        int keptMax = argumentsNeeded.applyAsInt(argumentCount);
+        argumentCount = (int) lastHeaderValue;
+        int keptMax = argumentCountToKeep.applyAsInt(argumentCount);
         if (arguments.length > Math.max(argumentCount, REUSED_SLICES_MAX)) {
             arguments = Arrays.copyOf(arguments, Math.max(argumentCount, REUSED_SLICES_MAX));
         }
@@ -60,17 +61,17 @@ final class RespCursor {
             if (at < 0) {
                 return at;
             }
-            if (headerNumber > Integer.MAX_VALUE) {
+            if (lastHeaderValue > Integer.MAX_VALUE) {
                 return markMalformed(header);
             }
-            if (headerNumber + 2 > fileBytes - at) {
+            if (lastHeaderValue + 2 > fileBytes - at) {
                 return INCOMPLETE;
             }
             if (i < keptMax) {
                 ensureArgumentCapacity(i + 1); // grown step by step, because the number may be damaged
-                arguments[i].point(address + at, (int) headerNumber);
+                arguments[i].point(address + at, (int) lastHeaderValue);
             }
-            at += headerNumber;
+            at += lastHeaderValue;
             if (byteAt(at) != '\r' || byteAt(at + 1) != '\n') {
                 return markMalformed(at);
             }
@@ -108,7 +109,7 @@ final class RespCursor {
         if (byteAt(at + 1) != '\n') {
             return markMalformed(at + 1);
         }
-        headerNumber = value;
+        lastHeaderValue = value;
         return at + 2;
     }
 

@@ -6,7 +6,7 @@ import java.nio.channels.WritableByteChannel;
 /// A new base file in progress: the keyspace at one position of the journal, as RESP commands or as an RDB file.
 ///
 /// Created by [AofWriter#begin(boolean)] at that position, the cut. The caller writes all commands (including SELECT),
-/// or the whole RDB file, to [#baseChannel()], from one thread at a time, then commits or aborts.
+/// or the whole RDB file, to [#baseFileChannel()], from one thread at a time, then commits or aborts.
 public interface Rewrite {
     /// The name of the AUX field with [#auxFieldValue()], which identifies an RDB file as a base of ours.
     String AUX_FIELD_NAME = "redpoll-base";
@@ -22,7 +22,7 @@ public interface Rewrite {
     String auxFieldValue();
 
     /// Receives the content; buffered, so that small writes are cheap.
-    WritableByteChannel baseChannel();
+    WritableByteChannel baseFileChannel();
 
     /// Makes the base and the increments since the cut the new log, and removes the older files. Returns when that is
     /// durable. It waits for the disk, so never call it on an event loop.

@@ -17,7 +17,7 @@ import java.lang.invoke.MethodHandle;
 final class AddressSpace {
     static final long REGION_BYTES = 2 << 20;
 
-    private static final long GROWTH_BYTES = 64 << 20;
+    private static final long ACCESSIBLE_GROWTH_BYTES = 64 << 20;
     private static final long SAFE_READ_BYTES = 64;
     private static final long RESERVED_BYTES_MIN = 1L << 30;
 
@@ -52,7 +52,7 @@ final class AddressSpace {
     private final long startAddress;
     private final long endAddress;
     private long nextRegionAddress;
-    private long usableRegionsEnd;
+    private long accessibleRegionsEnd;
     private long lowestPieceAddress;
 
     /// @param bytes how much to reserve; less is taken if the system grants less
@@ -70,7 +70,7 @@ final class AddressSpace {
         startAddress = (address + REGION_BYTES - 1) & -REGION_BYTES;
         endAddress = (address + reserved) & -REGION_BYTES;
         nextRegionAddress = startAddress;
-        usableRegionsEnd = startAddress;
+        accessibleRegionsEnd = startAddress;
         lowestPieceAddress = endAddress;
     }
 
@@ -78,7 +78,7 @@ final class AddressSpace {
     /// just allocated.
     boolean contains(long address) {
         return address >= startAddress
-                && (address <= usableRegionsEnd - SAFE_READ_BYTES || address >= lowestPieceAddress)
+                && (address <= accessibleRegionsEnd - SAFE_READ_BYTES || address >= lowestPieceAddress)
                 && address <= endAddress - SAFE_READ_BYTES;
     }
 
@@ -93,15 +93,15 @@ final class AddressSpace {
 
     /// Allocates a zeroed region, aligned to its size.
     synchronized long allocateRegion() {
-        if (nextRegionAddress == usableRegionsEnd) {
-            long growth = Math.min(GROWTH_BYTES, lowestPieceAddress - usableRegionsEnd) & -REGION_BYTES;
+        if (nextRegionAddress == accessibleRegionsEnd) {
+            long growth = Math.min(ACCESSIBLE_GROWTH_BYTES, lowestPieceAddress - accessibleRegionsEnd) & -REGION_BYTES;
             if (growth <= 0) {
                 OutOfMemoryExit.endProcess(REGION_BYTES);
             }
-            makeAccessible(usableRegionsEnd, growth);
+            makeAccessible(accessibleRegionsEnd, growth);
             // The result does not matter: without huge pages everything works, but slower.
-            advise(usableRegionsEnd, growth, MADV_HUGEPAGE);
-            usableRegionsEnd += growth;
+            advise(accessibleRegionsEnd, growth, MADV_HUGEPAGE);
+            accessibleRegionsEnd += growth;
         }
         long region = nextRegionAddress;
         nextRegionAddress += REGION_BYTES;
@@ -109,14 +109,14 @@ final class AddressSpace {
     }
 
     /// Sets whether the first access to a region may make all of it resident.
-    void allowHugePage(long region, boolean isAllowed) {
+    void setHugePageAllowed(long region, boolean isAllowed) {
         advise(region, REGION_BYTES, isAllowed && !Swap.PROCESS.hasFileAt(region) ? MADV_HUGEPAGE : MADV_NOHUGEPAGE);
     }
 
     /// Allocates a zeroed piece of whole pages.
     synchronized long allocatePiece(long bytes) {
         long address = (lowestPieceAddress - bytes) & -PAGE_BYTES;
-        if (address < usableRegionsEnd) {
+        if (address < accessibleRegionsEnd) {
             OutOfMemoryExit.endProcess(bytes);
         }
         makeAccessible(address, lowestPieceAddress - address);
@@ -138,7 +138,7 @@ final class AddressSpace {
 
     /// Returns the pages of a region or a piece to the system; later reads find zeros.
     void discardPages(long address, long bytes) {
-        releasePages(address, bytes);
+        discardOrUnmapSwapPages(address, bytes);
     }
 
     /// Like [#discardPages(long, long)], for the whole pages between two addresses of a region that is not
@@ -155,7 +155,7 @@ final class AddressSpace {
         return (bytes + PAGE_BYTES - 1) & -PAGE_BYTES;
     }
 
-    private static void releasePages(long address, long bytes) {
+    private static void discardOrUnmapSwapPages(long address, long bytes) {
         if (!Swap.PROCESS.unregisterSwapFile(address, bytes)) {
             advise(address, bytes, MADV_DONTNEED);
         } else if (map(address, bytes, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE | MAP_FIXED, -1) < 0) {
@@ -164,7 +164,7 @@ final class AddressSpace {
     }
 
     /// Maps zeroed small pages outside any address space.
-    static long mapSeparately(long bytes) {
+    static long mapStandalonePages(long bytes) {
         long address = reserveAddresses(bytes);
         if (address < 0) {
             OutOfMemoryExit.endProcess(bytes);
@@ -174,9 +174,9 @@ final class AddressSpace {
         return address;
     }
 
-    /// Like [#discardPages(long, long)], for the result of [#mapSeparately(long)].
-    static void discardSeparateMapping(long address, long bytes) {
-        releasePages(address, bytes);
+    /// Like [#discardPages(long, long)], for the result of [#mapStandalonePages(long)].
+    static void discardStandalonePages(long address, long bytes) {
+        discardOrUnmapSwapPages(address, bytes);
         advise(address, bytes, MADV_NOHUGEPAGE); // pages that replace a file have the default again
     }
 

@@ -23,12 +23,13 @@ final class BlockList {
     private static final int TRAILER_BYTES = 64;
     private static final int NEXT_SPAN_OFFSET = 0;
     private static final int PREVIOUS_SPAN_OFFSET = 8;
-    private static final int FIRST_FREE_OFFSET = 16;
-    private static final int USED_COUNT_OFFSET = 24;
-    private static final int CARVED_COUNT_OFFSET = 28;
-    private static final int EVACUATING_OFFSET = 32;
+    private static final int FIRST_FREE_BLOCK_OFFSET = 16;
+    private static final int USED_BLOCK_COUNT_OFFSET = 24;
+    private static final int CARVED_BLOCK_COUNT_OFFSET = 28;
+    private static final int EVACUATING_FLAG_OFFSET = 32;
 
-    /// Limits the time for which [#discardFreeBlocks()] holds the monitor. An evacuation leaves few spans with gaps.
+    /// Limits the time for which [#discardPagesOfFreeBlocks()] holds the monitor. An evacuation leaves few spans
+    /// with gaps.
     private static final int DISCARDED_SPANS_MAX = 4;
 
     private final Spans spans;
@@ -108,16 +109,16 @@ final class BlockList {
 
     private long allocateBlock() {
         long span = findSpanWithFreeBlock();
-        long block = Memory.getLong(span + FIRST_FREE_OFFSET);
+        long block = Memory.getLong(span + FIRST_FREE_BLOCK_OFFSET);
         if (block != 0) {
-            Memory.putLong(span + FIRST_FREE_OFFSET, Memory.getLongUnchecked(block));
+            Memory.putLong(span + FIRST_FREE_BLOCK_OFFSET, Memory.getLongUnchecked(block));
         } else {
-            int cut = Memory.getInt(span + CARVED_COUNT_OFFSET);
+            int cut = Memory.getInt(span + CARVED_BLOCK_COUNT_OFFSET);
             block = span + TRAILER_BYTES - spanBytes + cut * blockBytes;
-            Memory.putInt(span + CARVED_COUNT_OFFSET, cut + 1);
+            Memory.putInt(span + CARVED_BLOCK_COUNT_OFFSET, cut + 1);
         }
-        int taken = Memory.getInt(span + USED_COUNT_OFFSET) + 1;
-        Memory.putInt(span + USED_COUNT_OFFSET, taken);
+        int taken = Memory.getInt(span + USED_BLOCK_COUNT_OFFSET) + 1;
+        Memory.putInt(span + USED_BLOCK_COUNT_OFFSET, taken);
         if (taken == blocksPerSpan) {
             unlinkSpan(span);
         }
@@ -126,11 +127,11 @@ final class BlockList {
 
     private void returnBlockToSpan(long block) {
         long span = (block | (spanBytes - 1)) + 1 - TRAILER_BYTES;
-        Memory.putLongUnchecked(block, Memory.getLong(span + FIRST_FREE_OFFSET));
-        Memory.putLong(span + FIRST_FREE_OFFSET, block);
-        int taken = Memory.getInt(span + USED_COUNT_OFFSET) - 1;
+        Memory.putLongUnchecked(block, Memory.getLong(span + FIRST_FREE_BLOCK_OFFSET));
+        Memory.putLong(span + FIRST_FREE_BLOCK_OFFSET, block);
+        int taken = Memory.getInt(span + USED_BLOCK_COUNT_OFFSET) - 1;
         assert taken >= 0 : "block " + block + " was freed twice";
-        Memory.putInt(span + USED_COUNT_OFFSET, taken);
+        Memory.putInt(span + USED_BLOCK_COUNT_OFFSET, taken);
         if (isEvacuating(span)) {
             if (taken == 0) {
                 releaseSpan(span);
@@ -154,22 +155,22 @@ final class BlockList {
 
     /// Returns the whole pages inside the free blocks of large spans to the system. No evacuation can empty the last
     /// span of a size, and these spans add up to 80 MB.
-    synchronized void discardFreeBlocks() {
+    synchronized void discardPagesOfFreeBlocks() {
         long span = spanBytes == Spans.LARGE_SPAN_BYTES ? firstSpanTrailer : 0;
         for (int i = 0; i < DISCARDED_SPANS_MAX && span != 0; i++) {
-            discardFreeBlocks(span);
+            discardPagesOfFreeBlocks(span);
             span = Memory.getLong(span + NEXT_SPAN_OFFSET);
         }
     }
 
-    private void discardFreeBlocks(long span) {
+    private void discardPagesOfFreeBlocks(long span) {
         long start = span + TRAILER_BYTES - spanBytes;
         if (Swap.PROCESS.hasFileAt(start)) {
             return;
         }
         spans.useSmallPages(start);
-        AddressSpace.discardPagesBetween(start + Memory.getInt(span + CARVED_COUNT_OFFSET) * blockBytes, span);
-        for (long block = Memory.getLong(span + FIRST_FREE_OFFSET);
+        AddressSpace.discardPagesBetween(start + Memory.getInt(span + CARVED_BLOCK_COUNT_OFFSET) * blockBytes, span);
+        for (long block = Memory.getLong(span + FIRST_FREE_BLOCK_OFFSET);
                 block != 0;
                 block = Memory.getLongUnchecked(block)) {
             AddressSpace.discardPagesBetween(block + Long.BYTES, block + blockBytes);
@@ -179,7 +180,7 @@ final class BlockList {
     /// About how many bytes of a span's blocks are in use; inexact while other threads allocate.
     long usedBytesInSpan(int region, int spanIndex) {
         // An unchecked read, because the span may have been returned meanwhile.
-        return (int) Memory.getLongUnchecked(trailerAddress(region, spanIndex) + USED_COUNT_OFFSET) * blockBytes;
+        return (int) Memory.getLongUnchecked(trailerAddress(region, spanIndex) + USED_BLOCK_COUNT_OFFSET) * blockBytes;
     }
 
     /// Stops allocating from a span so that it can be emptied, if the span belongs to this list.
@@ -188,11 +189,11 @@ final class BlockList {
             return;
         }
         long span = trailerAddress(region, spanIndex);
-        int taken = Memory.getInt(span + USED_COUNT_OFFSET);
+        int taken = Memory.getInt(span + USED_BLOCK_COUNT_OFFSET);
         if (taken < blocksPerSpan) {
             unlinkSpan(span);
         }
-        Memory.putInt(span + EVACUATING_OFFSET, 1);
+        Memory.putInt(span + EVACUATING_FLAG_OFFSET, 1);
         if (taken == 0) {
             releaseSpan(span);
         }
@@ -202,15 +203,15 @@ final class BlockList {
     synchronized void endEvacuation(int region, int spanIndex) {
         long span = trailerAddress(region, spanIndex);
         if (spans.sizeClassOf(region, spanIndex) == sizeClass && isEvacuating(span)) {
-            Memory.putInt(span + EVACUATING_OFFSET, 0);
-            if (Memory.getInt(span + USED_COUNT_OFFSET) < blocksPerSpan) {
+            Memory.putInt(span + EVACUATING_FLAG_OFFSET, 0);
+            if (Memory.getInt(span + USED_BLOCK_COUNT_OFFSET) < blocksPerSpan) {
                 linkSpan(span);
             }
         }
     }
 
     private static boolean isEvacuating(long span) {
-        return Memory.getInt(span + EVACUATING_OFFSET) != 0;
+        return Memory.getInt(span + EVACUATING_FLAG_OFFSET) != 0;
     }
 
     private long trailerAddress(int region, int spanIndex) {

@@ -13,15 +13,15 @@ public final class BlockMover {
 
     /// The cache to which old blocks are freed. It is separate from `allocationCache`, which would otherwise
     /// reuse the blocks that were just freed.
-    private final SlabCache freeingCache;
+    private final SlabCache cacheForFreedBlocks;
 
     private final Evacuation evacuation;
     private long movedCount;
     private long skippedCount;
 
-    public BlockMover(SlabCache allocationCache, SlabCache freeingCache, Evacuation evacuation) {
+    public BlockMover(SlabCache allocationCache, SlabCache cacheForFreedBlocks, Evacuation evacuation) {
         this.allocationCache = allocationCache;
-        this.freeingCache = freeingCache;
+        this.cacheForFreedBlocks = cacheForFreedBlocks;
         this.evacuation = evacuation;
     }
 
@@ -43,14 +43,15 @@ public final class BlockMover {
     /// Returns a copy of the block, or the block itself if it need not be moved.
     ///
     /// @param bytes the allocated size
-    public long move(long block, long bytes) {
-        long copy = copy(block, bytes);
+    public long moveIfNeeded(long block, long bytes) {
+        long copy = copyIfNeeded(block, bytes);
         freeIfCopied(block, copy, bytes);
         return copy;
     }
 
-    /// Like [#move(long, long)], but the caller must [free][#freeIfCopied(long, long, long)] the old block.
-    public long copy(long block, long bytes) {
+    /// Like [#moveIfNeeded(long, long)], but the caller must [free][#freeIfCopied(long, long, long)] the old
+    /// block.
+    public long copyIfNeeded(long block, long bytes) {
         if (!evacuation.shouldMove(block)) {
             evacuation.onBlockNotMoved(block, bytes);
             skippedCount++;
@@ -65,7 +66,7 @@ public final class BlockMover {
     /// Frees a block if it was copied.
     public void freeIfCopied(long block, long copy, long bytes) {
         if (copy != block) {
-            freeingCache.free(block, bytes);
+            cacheForFreedBlocks.free(block, bytes);
         }
     }
 }

@@ -28,7 +28,7 @@ public final class Evacuation {
         this.spans = spans;
         this.regions = regions;
         unswappedBytesMax = unswappedBytes() + GROWTH_BYTES_MAX;
-        begin();
+        markSpansEvacuating();
         slab.advanceEvacuationPhase();
     }
 
@@ -36,7 +36,7 @@ public final class Evacuation {
         return slab.reservedBytes() - Swap.PROCESS.swappedBytes();
     }
 
-    private void begin() {
+    private void markSpansEvacuating() {
         for (int region : regions) {
             if (spans.beginEvacuation(region)) {
                 forEachSpan(region, BlockList::beginEvacuation);
@@ -67,8 +67,8 @@ public final class Evacuation {
     /// Called for a block that does not move, while nobody writes to it. A large piece belongs to no region, so a
     /// [swap-out][Slab#beginSwapOut()] takes it in place.
     public void onBlockNotMoved(long address, long bytes) {
-        if (isSwapOut && SizeClass.of(bytes) >= SizeClass.BLOCK_CLASS_COUNT) {
-            Swap.PROCESS.swapOutIfNeeded(address, LargePieces.pieceBytes(SizeClass.of(bytes)));
+        if (isSwapOut && SizeClass.forBytes(bytes) >= SizeClass.SMALL_CLASS_COUNT) {
+            Swap.PROCESS.swapOutIfNeeded(address, LargePieces.pieceBytes(SizeClass.forBytes(bytes)));
         }
     }
 

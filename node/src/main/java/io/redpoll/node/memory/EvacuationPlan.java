@@ -9,13 +9,13 @@ import java.util.List;
 ///
 /// It is an estimate, because other threads allocate meanwhile.
 final class EvacuationPlan {
-    private record Region(int number, long usedBytes, int freeSpans) {}
+    private record Region(int index, long usedBytes, int freeSpanCount) {}
 
     private final Slab slab;
     private final Spans spans;
 
     /// For each size class, the bytes of the free blocks in the regions that stay.
-    private long[] freeBytesByClass = new long[SizeClass.BLOCK_CLASS_COUNT];
+    private long[] freeBytesByClass = new long[SizeClass.SMALL_CLASS_COUNT];
 
     /// The free small spans in the regions that stay, and in the new one.
     private long freeSpanCount = Spans.SPANS_PER_REGION;
@@ -42,7 +42,7 @@ final class EvacuationPlan {
                 break;
             }
             if (tryPlanEvacuation(region)) {
-                chosen.add(region.number());
+                chosen.add(region.index());
                 bytes += region.usedBytes();
             }
         }
@@ -72,9 +72,9 @@ final class EvacuationPlan {
     /// ones need room, so each span costs its whole capacity.
     private boolean tryPlanEvacuation(Region region) {
         long[] roomLeft = freeBytesByClass.clone();
-        long spansLeft = freeSpanCount - region.freeSpans();
+        long spansLeft = freeSpanCount - region.freeSpanCount();
         for (int spanIndex = 0; spanIndex < Spans.SPANS_PER_REGION; spanIndex++) {
-            int owner = spans.sizeClassOf(region.number(), spanIndex);
+            int owner = spans.sizeClassOf(region.index(), spanIndex);
             if (owner == Spans.NO_SIZE_CLASS) {
                 continue;
             }

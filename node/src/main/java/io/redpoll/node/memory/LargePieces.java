@@ -103,6 +103,6 @@ final class LargePieces {
     }
 
     private static int largestClassIn(long bytes) {
-        return SizeClass.of(bytes + 1) - 1;
+        return SizeClass.forBytes(bytes + 1) - 1;
     }
 }

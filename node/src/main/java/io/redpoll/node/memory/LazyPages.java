@@ -58,9 +58,9 @@ public final class LazyPages {
     private synchronized long prepareForWrite() {
         if (address == 0) {
             var free = FREE_ADDRESSES.poll();
-            long start = free == null ? AddressSpace.mapSeparately(CAPACITY_BYTES) : free;
+            long start = free == null ? AddressSpace.mapStandalonePages(CAPACITY_BYTES) : free;
             CLEANER.register(this, () -> {
-                AddressSpace.discardSeparateMapping(start, CAPACITY_BYTES);
+                AddressSpace.discardStandalonePages(start, CAPACITY_BYTES);
                 FREE_ADDRESSES.add(start);
             });
             address = start;
@@ -75,7 +75,7 @@ public final class LazyPages {
     /// Sets all bytes to 0, and returns the pages to the system. No other thread may write meanwhile.
     public void clear() {
         if (!isCleared) {
-            AddressSpace.discardSeparateMapping(address, CAPACITY_BYTES);
+            AddressSpace.discardStandalonePages(address, CAPACITY_BYTES);
             isCleared = true;
         }
         Reference.reachabilityFence(this);

@@ -5,7 +5,7 @@ public final class ShortageTimer {
     /// After this time without an update, an earlier shortage says nothing about the present one.
     static final long UPDATE_GAP_MS_MAX = 1_000;
 
-    private volatile boolean isShort;
+    private volatile boolean isMemoryShort;
     private long shortSinceMs;
     private long lastUpdateMs;
 
@@ -13,20 +13,20 @@ public final class ShortageTimer {
     ///
     /// @param nowMs the time of a clock that may jump in both directions
     /// @return the milliseconds since the shortage began; 0 if there is none
-    public long update(boolean isShortNow, long nowMs) {
-        return isShort || isShortNow ? measureShortageMs(isShortNow, nowMs) : 0;
+    public long updateAndMeasureMs(boolean isShortNow, long nowMs) {
+        return isMemoryShort || isShortNow ? measureShortageMs(isShortNow, nowMs) : 0;
     }
 
     private synchronized long measureShortageMs(boolean isShortNow, long nowMs) {
-        boolean continues = isShort && isShortNow && Math.abs(nowMs - lastUpdateMs) < UPDATE_GAP_MS_MAX;
+        boolean continues = isMemoryShort && isShortNow && Math.abs(nowMs - lastUpdateMs) < UPDATE_GAP_MS_MAX;
         shortSinceMs = continues ? Math.min(shortSinceMs, nowMs) : nowMs;
         lastUpdateMs = nowMs;
-        isShort = isShortNow;
+        isMemoryShort = isShortNow;
         return nowMs - shortSinceMs;
     }
 
     /// The state at the last update.
-    public boolean isShort() {
-        return isShort;
+    public boolean isMemoryShort() {
+        return isMemoryShort;
     }
 }

@@ -6,8 +6,8 @@ public final class SizeClass {
     /// The largest block that shares a span with others.
     static final long BLOCK_BYTES_MAX = 128 << 10;
 
-    static final int BLOCK_CLASS_COUNT = of(BLOCK_BYTES_MAX) + 1;
-    static final int CLASS_COUNT = of(1L << 40) + 1;
+    static final int SMALL_CLASS_COUNT = forBytes(BLOCK_BYTES_MAX) + 1;
+    static final int CLASS_COUNT = forBytes(1L << 40) + 1;
 
     private static final int LINEAR_CLASS_COUNT = 16;
     private static final long LINEAR_BYTES_MAX = 128;
@@ -15,7 +15,7 @@ public final class SizeClass {
     private SizeClass() {}
 
     /// The smallest class that holds `bytes`.
-    public static int of(long bytes) {
+    public static int forBytes(long bytes) {
         if (bytes <= LINEAR_BYTES_MAX) {
             return bytes == 0 ? 0 : (int) ((bytes + 7) >>> 3) - 1;
         }
@@ -35,6 +35,6 @@ public final class SizeClass {
 
     /// `bytes` rounded up to the size of a block.
     public static long roundUp(long bytes) {
-        return blockBytes(of(bytes));
+        return blockBytes(forBytes(bytes));
     }
 }

@@ -18,21 +18,22 @@ import org.jspecify.annotations.Nullable;
 /// At most 12.5 % of a block is lost by rounding; an empty span can be used for any other size; empty regions are
 /// returned to the system.
 public final class Slab {
-    private static final long ADDRESS_BYTES_MIN = 64L << 30;
-    private static final long ADDRESS_BYTES_MAX = 16L << 40;
+    private static final long ADDRESS_SPACE_BYTES_MIN = 64L << 30;
+    private static final long ADDRESS_SPACE_BYTES_MAX = 16L << 40;
     private static final int REGIONS_PER_SWAP_OUT = 4;
 
     private final AddressSpace addressSpace;
     private final Spans spans;
     private final LargePieces largePieces;
-    private final BlockList[] blockLists = new BlockList[SizeClass.BLOCK_CLASS_COUNT];
+    private final BlockList[] blockLists = new BlockList[SizeClass.SMALL_CLASS_COUNT];
     private final Set<SlabCache> caches = ConcurrentHashMap.newKeySet();
     private final AtomicLong usedBytesInSpans = new AtomicLong();
     private final AtomicInteger evacuationPhase = new AtomicInteger();
 
     /// Reserves addresses for many times the machine's memory, more than [LargePieces] can fragment.
     public Slab() {
-        this(Math.clamp(64 * Long.highestOneBit(physicalMemoryBytes()), ADDRESS_BYTES_MIN, ADDRESS_BYTES_MAX));
+        this(Math.clamp(
+                64 * Long.highestOneBit(physicalMemoryBytes()), ADDRESS_SPACE_BYTES_MIN, ADDRESS_SPACE_BYTES_MAX));
     }
 
     /// @param addressBytes how much address space to reserve; this limits the memory that can ever be in use
@@ -79,7 +80,7 @@ public final class Slab {
 
     /// Whether the 64 bytes at the address can be read without a fault: for prefetching without a lock, when the
     /// address may be out of date.
-    public boolean contains(long address) {
+    public boolean isSafeToRead(long address) {
         return addressSpace.contains(address);
     }
 
@@ -123,7 +124,7 @@ public final class Slab {
     public void discardFreePages() {
         spans.discardFreeSpans();
         for (var list : blockLists) {
-            list.discardFreeBlocks();
+            list.discardPagesOfFreeBlocks();
         }
     }
 

@@ -15,15 +15,15 @@ public final class SlabCache {
     private static final long BATCH_BYTES = 16 << 10;
 
     private final Slab slab;
-    private final long[] cachedBlocks = new long[SizeClass.BLOCK_CLASS_COUNT * 2 * BATCH_BLOCKS_MAX];
-    private final int[] cachedCountByClass = new int[SizeClass.BLOCK_CLASS_COUNT];
+    private final long[] cachedBlocks = new long[SizeClass.SMALL_CLASS_COUNT * 2 * BATCH_BLOCKS_MAX];
+    private final int[] cachedCountByClass = new int[SizeClass.SMALL_CLASS_COUNT];
     private long unreportedBytes;
 
     /// The last [phase][Slab#evacuationPhase()] without an evacuation that this cache has seen.
-    private int lastIdlePhase;
+    private int lastPhaseWithoutEvacuation;
 
     /// The last phase with an evacuation that this cache has seen.
-    private int lastEvacuationPhase;
+    private int lastPhaseWithEvacuation;
 
     SlabCache(Slab slab) {
         this.slab = slab;
@@ -33,8 +33,8 @@ public final class SlabCache {
     /// [SizeClass#roundUp(long)] of `bytes` is a multiple of 64.
     /// If the system has no more, [the process ends][OutOfMemoryExit].
     public long allocate(long bytes) {
-        int sizeClass = SizeClass.of(bytes);
-        long address = sizeClass >= SizeClass.BLOCK_CLASS_COUNT
+        int sizeClass = SizeClass.forBytes(bytes);
+        long address = sizeClass >= SizeClass.SMALL_CLASS_COUNT
                 ? slab.largePieces().allocate(sizeClass)
                 : allocateBlock(sizeClass);
         assert Memory.reportAllocated(address, SizeClass.blockBytes(sizeClass));
@@ -44,7 +44,7 @@ public final class SlabCache {
     private long allocateBlock(int sizeClass) {
         int count = cachedCountByClass[sizeClass];
         if (count == 0) {
-            count = fill(sizeClass);
+            count = refillFromSlab(sizeClass);
         }
         cachedCountByClass[sizeClass] = count - 1;
         addUsedBytes(SizeClass.blockBytes(sizeClass));
@@ -55,14 +55,14 @@ public final class SlabCache {
     ///
     /// @param bytes the size that was requested, or any size that rounds to the same block size
     public void free(long address, long bytes) {
-        int sizeClass = SizeClass.of(bytes);
+        int sizeClass = SizeClass.forBytes(bytes);
         assert Memory.reportFreed(address, SizeClass.blockBytes(sizeClass));
-        if (sizeClass >= SizeClass.BLOCK_CLASS_COUNT) {
+        if (sizeClass >= SizeClass.SMALL_CLASS_COUNT) {
             slab.largePieces().free(address, sizeClass);
             return;
         }
         addUsedBytes(-SizeClass.blockBytes(sizeClass));
-        if (slab.evacuationPhase() != lastIdlePhase && freeIfEvacuating(address, sizeClass)) {
+        if (slab.evacuationPhase() != lastPhaseWithoutEvacuation && freeIfEvacuating(address, sizeClass)) {
             return;
         }
         int count = cachedCountByClass[sizeClass];
@@ -79,9 +79,9 @@ public final class SlabCache {
     private boolean freeIfEvacuating(long address, int sizeClass) {
         int phase = slab.evacuationPhase();
         if (phase % 2 == 0) {
-            lastIdlePhase = phase;
-        } else if (phase != lastEvacuationPhase) {
-            lastEvacuationPhase = phase;
+            lastPhaseWithoutEvacuation = phase;
+        } else if (phase != lastPhaseWithEvacuation) {
+            lastPhaseWithEvacuation = phase;
             releaseCachedBlocks();
         }
         if (!slab.isEvacuating(address)) {
@@ -115,7 +115,7 @@ public final class SlabCache {
         return unreportedBytes;
     }
 
-    private int fill(int sizeClass) {
+    private int refillFromSlab(int sizeClass) {
         int batch = blocksPerBatch(sizeClass);
         slab.blockListOf(sizeClass).allocateBlocks(cachedBlocks, sizeClass * 2 * BATCH_BLOCKS_MAX, batch);
         return batch;

@@ -24,13 +24,13 @@ final class Spans {
     static final int NO_SIZE_CLASS = -1;
 
     private static final int ALL_FREE_MASK = -1;
-    private static final int WARM_REGIONS_MAX = 8;
+    private static final int RESIDENT_EMPTY_REGIONS_MAX = 8;
 
     /// Limits the time for which [#discardFreeSpans()] holds the monitor.
-    private static final int SPARSE_REGIONS_MAX = 32;
+    private static final int REGIONS_PER_DISCARD_MAX = 32;
 
     /// With less room, a large span gets small pages. Otherwise one block of each size would make 80 MB resident.
-    private static final long HUGE_PAGE_ROOM_BYTES_MIN = 96 << 20;
+    private static final long FREE_BYTES_FOR_HUGE_PAGE_MIN = 96 << 20;
 
     private final AddressSpace addressSpace;
     private long reservedBytes;
@@ -55,8 +55,8 @@ final class Spans {
 
     /// Regions with nothing in use. `warmEmptyRegions` still have their pages; `coldEmptyRegions` have returned
     /// them to the system.
-    private final ArrayDeque<Integer> warmEmptyRegions = new ArrayDeque<>();
-    private final ArrayDeque<Integer> coldEmptyRegions = new ArrayDeque<>();
+    private final ArrayDeque<Integer> residentEmptyRegions = new ArrayDeque<>();
+    private final ArrayDeque<Integer> discardedEmptyRegions = new ArrayDeque<>();
 
     Spans(AddressSpace addressSpace) {
         this.addressSpace = addressSpace;
@@ -71,7 +71,8 @@ final class Spans {
         var ceiling = MemoryCeiling.PROCESS;
         long span = pickSpanAddress(bytes, sizeClass, Swap.PROCESS.isNeededFor(LARGE_SPAN_BYTES));
         if (ceiling.bytes() > 0 && span % LARGE_SPAN_BYTES == 0) {
-            addressSpace.allowHugePage(span, bytes == SMALL_SPAN_BYTES || ceiling.hasRoom(HUGE_PAGE_ROOM_BYTES_MIN));
+            addressSpace.setHugePageAllowed(
+                    span, bytes == SMALL_SPAN_BYTES || ceiling.hasRoom(FREE_BYTES_FOR_HUGE_PAGE_MIN));
         }
         return span;
     }
@@ -89,7 +90,7 @@ final class Spans {
                 && Swap.PROCESS.hasFileAt(addressSpace.regionAddress(partlyUsedRegions.getFirst()))) {
             return takeFromPartlyUsedRegion(sizeClass);
         }
-        int region = takeColdRegion();
+        int region = takeDiscardedRegion();
         if (!Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(region), LARGE_SPAN_BYTES)) {
             discardRegion(region);
             return 0;
@@ -139,20 +140,20 @@ final class Spans {
             freeSpanMasks[region] = 0;
         }
         isRegionEvacuating[region] = false;
-        if (warmEmptyRegions.size() < WARM_REGIONS_MAX) {
-            warmEmptyRegions.addLast(region);
+        if (residentEmptyRegions.size() < RESIDENT_EMPTY_REGIONS_MAX) {
+            residentEmptyRegions.addLast(region);
         } else {
             discardRegion(region);
         }
     }
 
     synchronized long emptyRegionBytes() {
-        return warmEmptyRegions.size() * LARGE_SPAN_BYTES;
+        return residentEmptyRegions.size() * LARGE_SPAN_BYTES;
     }
 
     synchronized void discardEmptyRegions() {
-        warmEmptyRegions.forEach(this::discardRegion);
-        warmEmptyRegions.clear();
+        residentEmptyRegions.forEach(this::discardRegion);
+        residentEmptyRegions.clear();
     }
 
     /// Returns the pages of the free spans in mostly free regions to the system. They still count as reserved.
@@ -161,7 +162,7 @@ final class Spans {
                 .filter(region ->
                         !trimmedRegions.get(region) && Integer.bitCount(freeSpanMasks[region]) >= SPANS_PER_REGION / 2)
                 .filter(region -> !Swap.PROCESS.hasFileAt(addressSpace.regionAddress(region)))
-                .limit(SPARSE_REGIONS_MAX)
+                .limit(REGIONS_PER_DISCARD_MAX)
                 .forEach(this::discardFreeSpans);
     }
 
@@ -175,13 +176,13 @@ final class Spans {
 
     /// Keeps the kernel from filling the discarded pages of the region at this address again.
     void useSmallPages(long address) {
-        addressSpace.allowHugePage(address, false);
+        addressSpace.setHugePageAllowed(address, false);
     }
 
     private void discardRegion(int region) {
         addressSpace.discardPages(addressSpace.regionAddress(region), LARGE_SPAN_BYTES);
         reservedBytes -= LARGE_SPAN_BYTES;
-        coldEmptyRegions.addLast(region);
+        discardedEmptyRegions.addLast(region);
     }
 
     /// The number of regions; they are numbered from 0.
@@ -248,19 +249,19 @@ final class Spans {
     }
 
     private int takeEmptyRegion(boolean needsSwap) {
-        if (!warmEmptyRegions.isEmpty()) {
-            return warmEmptyRegions.removeLast();
+        if (!residentEmptyRegions.isEmpty()) {
+            return residentEmptyRegions.removeLast();
         }
-        int region = takeColdRegion();
+        int region = takeDiscardedRegion();
         if (needsSwap) {
             Swap.PROCESS.tryBackWithFile(addressSpace.regionAddress(region), LARGE_SPAN_BYTES);
         }
         return region;
     }
 
-    private int takeColdRegion() {
+    private int takeDiscardedRegion() {
         reservedBytes += LARGE_SPAN_BYTES;
-        return coldEmptyRegions.isEmpty() ? newRegion() : coldEmptyRegions.removeLast();
+        return discardedEmptyRegions.isEmpty() ? newRegion() : discardedEmptyRegions.removeLast();
     }
 
     private int newRegion() {

@@ -41,10 +41,10 @@ public final class Swap {
     private static final int FILES_MAX = 32_000;
 
     /// The kernel cannot free its objects for a file, nor the page tables, and they count towards the limit.
-    private static final long KERNEL_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 32;
+    private static final long KERNEL_OVERHEAD_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 32;
 
-    private static final long KERNEL_BYTES_PER_FILE = 2 << 10;
-    private static final long BYTES_PER_PAGE_TABLE_BYTE = AddressSpace.PAGE_BYTES / Long.BYTES;
+    private static final long KERNEL_OVERHEAD_BYTES_PER_FILE = 2 << 10;
+    private static final long BYTES_TO_PAGE_TABLE_RATIO = AddressSpace.PAGE_BYTES / Long.BYTES;
 
     /// The files of these count towards the memory limit.
     private static final Set<String> MEMORY_FILE_SYSTEMS = Set.of("tmpfs", "ramfs");
@@ -52,11 +52,11 @@ public final class Swap {
     /// What swap must know about the node.
     ///
     /// @param directory where the files are created
-    /// @param reservedBytes all memory of the allocator, including the files
+    /// @param allocatorBytes all memory of the allocator, including the files
     /// @param swapThresholdBytes up to this size of the allocator, only the last bytes of the limit stay free
-    public record Settings(Supplier<Path> directory, LongSupplier reservedBytes, long swapThresholdBytes) {}
+    public record Settings(Supplier<Path> directory, LongSupplier allocatorBytes, long swapThresholdBytes) {}
 
-    private record Location(Path directory, FileStore store) {}
+    private record Location(Path directory, FileStore fileStore) {}
 
     private final Set<Long> swappedAddresses = ConcurrentHashMap.newKeySet();
     private final AtomicLong swappedBytes = new AtomicLong();
@@ -64,8 +64,8 @@ public final class Swap {
     /// The files of [LazyPages], which are not a part of the allocator.
     private final Set<Long> lazyPageAddresses = ConcurrentHashMap.newKeySet();
 
-    private final AtomicBoolean hasWarnedOfData = new AtomicBoolean();
-    private final AtomicBoolean hasWarnedOfBuffer = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfSwappedData = new AtomicBoolean();
+    private final AtomicBoolean hasWarnedOfSwappedBuffer = new AtomicBoolean();
     private volatile @Nullable Settings settings;
     private volatile @Nullable Location cachedLocation;
     private volatile boolean isLoading;
@@ -74,7 +74,7 @@ public final class Swap {
 
     /// How large the allocator may become in this load. The measured size of the process is not enough, because it
     /// lacks the pages that are allocated now and filled later, such as the spare room of strings.
-    private volatile long loadBytesMax;
+    private volatile long unswappedBytesInLoadMax;
 
     private Swap() {}
 
@@ -87,7 +87,7 @@ public final class Swap {
     /// A load begins to swap earlier, which leaves room for the clients that come afterwards.
     public void setLoading(boolean loading) {
         var currentSettings = settings;
-        loadBytesMax = currentSettings == null ? 0 : unswappedBytes(currentSettings) + roomForLoadBytes();
+        unswappedBytesInLoadMax = currentSettings == null ? 0 : unswappedBytes(currentSettings) + roomForLoadBytes();
         hasMappingFailed = false;
         isLoading = loading;
         swappedBytesAfterLoad = swappedBytes();
@@ -99,13 +99,13 @@ public final class Swap {
     }
 
     /// By how much [#swappedBytes()] exceeds its value at the end of the last load.
-    public long swappedBytesSinceLoad() {
+    public long swapGrowthSinceLoadBytes() {
         return Math.max(0, swappedBytes() - swappedBytesAfterLoad);
     }
 
     /// The memory that the files need besides the process: the kernel's objects, and the pages that are being written.
     public long overheadBytes() {
-        return fileCount() == 0 ? 0 : kernelBytes() + MemoryCeiling.EMERGENCY_MARGIN_BYTES;
+        return fileCount() == 0 ? 0 : kernelOverheadBytes() + MemoryCeiling.EMERGENCY_MARGIN_BYTES;
     }
 
     /// Whether a load is running, and files can hold this many more bytes. Slow.
@@ -114,13 +114,13 @@ public final class Swap {
         return currentSettings != null
                 && isLoading
                 && !hasMappingFailed
-                && hasRoom(currentSettings.directory().get(), bytes);
+                && hasDiskRoom(currentSettings.directory().get(), bytes);
     }
 
     /// Maps a buffer until the arena is closed; null if the disk has no room.
     public @Nullable MemorySegment tryMapBuffer(long bytes, Arena arena) {
-        long address = mapTemporary(0, bytes);
-        return address == SwapFile.FAILED
+        long address = mapTemporaryFile(0, bytes);
+        return address == SwapFile.MAP_FAILED
                 ? null
                 : MemorySegment.ofAddress(address).reinterpret(bytes, arena, _ -> SwapFile.unmap(address, bytes));
     }
@@ -141,7 +141,7 @@ public final class Swap {
         }
         // Unlike a buffer, data stays while the JVM grows. So a replica swaps from where a master refuses writes.
         return isLoading
-                ? unswappedBytes > loadBytesMax || roomForLoadBytes() < bytes
+                ? unswappedBytes > unswappedBytesInLoadMax || roomForLoadBytes() < bytes
                 : MemoryCeiling.PROCESS.isExhausted();
     }
 
@@ -150,21 +150,21 @@ public final class Swap {
         var currentSettings = settings;
         return currentSettings != null
                 && MemoryCeiling.isNearLimitWith(0)
-                && hasRoom(currentSettings.directory().get(), bytes);
+                && hasDiskRoom(currentSettings.directory().get(), bytes);
     }
 
     /// Moves pages into a file [if that is needed][#needsSwapOut(long)]. They keep their address and their content.
     /// Nobody may write to them meanwhile.
     void swapOutIfNeeded(long address, long bytes) {
-        long copy = !hasFileAt(address) && needsSwapOut(bytes) ? mapFileIfRoom(0, bytes) : SwapFile.FAILED;
-        if (copy != SwapFile.FAILED) {
+        long copy = !hasFileAt(address) && needsSwapOut(bytes) ? mapFileIfRoom(0, bytes) : SwapFile.MAP_FAILED;
+        if (copy != SwapFile.MAP_FAILED) {
             SwapFile.movePagesToFile(address, copy, bytes);
             registerSwapFile(address, bytes);
         }
     }
 
     private long unswappedBytes(Settings currentSettings) {
-        return currentSettings.reservedBytes().getAsLong() - swappedBytes();
+        return currentSettings.allocatorBytes().getAsLong() - swappedBytes();
     }
 
     private static long roomForLoadBytes() {
@@ -175,7 +175,7 @@ public final class Swap {
     ///
     /// @return whether it has
     boolean tryBackWithFile(long address, long bytes) {
-        if (mapFileIfRoom(address, bytes) == SwapFile.FAILED) {
+        if (mapFileIfRoom(address, bytes) == SwapFile.MAP_FAILED) {
             hasMappingFailed = true;
             return false;
         }
@@ -186,7 +186,7 @@ public final class Swap {
     private void registerSwapFile(long address, long bytes) {
         swappedAddresses.add(address);
         swappedBytes.addAndGet(bytes);
-        if (!hasWarnedOfData.getAndSet(true)) {
+        if (!hasWarnedOfSwappedData.getAndSet(true)) {
             LOG.log(
                     Level.WARNING,
                     "The data does not fit into the memory limit of {0} MiB. The rest is kept in temporary files,"
@@ -196,9 +196,9 @@ public final class Swap {
     }
 
     /// Like [SwapFile#map], if the disk has room. The caller unmaps the file, which does not count as data.
-    long mapTemporary(long address, long bytes) {
+    long mapTemporaryFile(long address, long bytes) {
         long mapped = mapFileIfRoom(address, bytes);
-        if (mapped != SwapFile.FAILED && !hasWarnedOfBuffer.getAndSet(true)) {
+        if (mapped != SwapFile.MAP_FAILED && !hasWarnedOfSwappedBuffer.getAndSet(true)) {
             LOG.warning("A large buffer does not fit into the memory limit. It is kept in a temporary file");
         }
         return mapped;
@@ -209,7 +209,7 @@ public final class Swap {
     void swapLazyPagesIfNeeded(long address) {
         if (isLoading
                 && isNeededFor(LazyPages.CAPACITY_BYTES)
-                && mapFileIfRoom(address, LazyPages.CAPACITY_BYTES) != SwapFile.FAILED) {
+                && mapFileIfRoom(address, LazyPages.CAPACITY_BYTES) != SwapFile.MAP_FAILED) {
             lazyPageAddresses.add(address);
         }
     }
@@ -228,25 +228,26 @@ public final class Swap {
 
     private long mapFileIfRoom(long address, long bytes) {
         var currentSettings = settings;
-        return currentSettings != null && hasRoom(currentSettings.directory().get(), bytes)
+        return currentSettings != null
+                        && hasDiskRoom(currentSettings.directory().get(), bytes)
                 ? SwapFile.map(currentSettings.directory().get(), address, bytes)
-                : SwapFile.FAILED;
+                : SwapFile.MAP_FAILED;
     }
 
     private int fileCount() {
         return swappedAddresses.size() + lazyPageAddresses.size();
     }
 
-    private long kernelBytes() {
-        return fileCount() * KERNEL_BYTES_PER_FILE + swappedBytes() / BYTES_PER_PAGE_TABLE_BYTE;
+    private long kernelOverheadBytes() {
+        return fileCount() * KERNEL_OVERHEAD_BYTES_PER_FILE + swappedBytes() / BYTES_TO_PAGE_TABLE_RATIO;
     }
 
-    private boolean hasRoom(Path directory, long bytes) {
-        long kernelBytes = kernelBytes() + bytes / BYTES_PER_PAGE_TABLE_BYTE;
+    private boolean hasDiskRoom(Path directory, long bytes) {
+        long kernelBytes = kernelOverheadBytes() + bytes / BYTES_TO_PAGE_TABLE_RATIO;
         try {
-            var store = storeOf(directory);
+            var store = fileStoreOf(directory);
             return fileCount() < FILES_MAX
-                    && kernelBytes <= KERNEL_BYTES_MAX
+                    && kernelBytes <= KERNEL_OVERHEAD_BYTES_MAX
                     && !MEMORY_FILE_SYSTEMS.contains(store.type())
                     && store.getUsableSpace() >= bytes + FREE_DISK_BYTES_MIN
                     && Files.isWritable(directory);
@@ -256,12 +257,12 @@ public final class Swap {
     }
 
     /// Finding the file system takes much longer than a replayed command, each of which may ask for room.
-    private FileStore storeOf(Path directory) throws IOException {
+    private FileStore fileStoreOf(Path directory) throws IOException {
         var known = cachedLocation;
         if (known == null || !known.directory().equals(directory)) {
             known = new Location(directory, Files.getFileStore(directory));
             cachedLocation = known;
         }
-        return known.store();
+        return known.fileStore();
     }
 }

@@ -12,7 +12,7 @@ import java.nio.file.Path;
 
 /// Maps temporary files for [Swap]. A file has no name, so the kernel deletes it when its mapping or the process ends.
 final class SwapFile {
-    static final long FAILED = -1;
+    static final long MAP_FAILED = -1;
 
     private static final MethodHandle MKSTEMP =
             AddressSpace.bindLibcFunction("mkstemp", FunctionDescriptor.of(JAVA_INT, ADDRESS));
@@ -36,17 +36,17 @@ final class SwapFile {
     /// disk.
     ///
     /// @param address the pages to replace; 0 for new addresses
-    /// @return the address, or [#FAILED]
+    /// @return the address, or [#MAP_FAILED]
     static long map(Path directory, long address, long bytes) {
         try (var arena = Arena.ofConfined()) {
             var name = arena.allocateFrom(directory.resolve("temp-swap-XXXXXX").toString());
             int descriptor = (int) MKSTEMP.invokeExact(name);
             if (descriptor < 0) {
-                return FAILED;
+                return MAP_FAILED;
             }
             UNLINK.invokeExact(name);
             int error = (int) FALLOCATE.invokeExact(descriptor, 0L, bytes);
-            long mapped = error == 0 ? AddressSpace.mapFile(descriptor, address, bytes) : FAILED;
+            long mapped = error == 0 ? AddressSpace.mapFile(descriptor, address, bytes) : MAP_FAILED;
             CLOSE.invokeExact(descriptor);
             return mapped;
         } catch (Throwable e) {
@@ -62,7 +62,7 @@ final class SwapFile {
             MemorySegment.ofAddress(fileAddress + at)
                     .reinterpret(stepBytes)
                     .copyFrom(MemorySegment.ofAddress(address + at).reinterpret(stepBytes));
-            if (remap(fileAddress + at, address + at, stepBytes) == FAILED) {
+            if (remap(fileAddress + at, address + at, stepBytes) == MAP_FAILED) {
                 OutOfMemoryExit.endProcess(stepBytes);
             }
         }

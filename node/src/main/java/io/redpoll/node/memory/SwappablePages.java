@@ -14,7 +14,7 @@ public final class SwappablePages {
         if (!ResidentPages.needsLimitCheck(bytes)) {
             return arena.allocate(bytes, Long.BYTES).address();
         }
-        long address = map(bytes);
+        long address = reserveAddresses(bytes);
         populate(address, bytes);
         return MemorySegment.ofAddress(address)
                 .reinterpret(bytes, arena, _ -> unmap(address, bytes))
@@ -22,14 +22,14 @@ public final class SwappablePages {
     }
 
     /// Returns addresses that take no memory yet. Call [#populate(long, long)] before the first write.
-    public static long map(long bytes) {
-        return AddressSpace.mapSeparately(bytes);
+    public static long reserveAddresses(long bytes) {
+        return AddressSpace.mapStandalonePages(bytes);
     }
 
     /// Takes about as long as filling the memory. Other threads may read it meanwhile.
     public static void populate(long address, long bytes) {
         if (!ResidentPages.tryPopulate(address, bytes)) {
-            Swap.PROCESS.mapTemporary(address, bytes);
+            Swap.PROCESS.mapTemporaryFile(address, bytes);
         }
     }
 

@@ -10,7 +10,7 @@ public final class CommandCounters {
     /// A thread gets its own histogram only for its first few frequent commands, because each takes 24 KB.
     private static final int HISTOGRAMS_MAX = 32;
 
-    private static final int FREQUENT_CALLS_MIN = 4_096;
+    private static final int CALLS_FOR_OWN_HISTOGRAM_MIN = 4_096;
 
     /// Adds a duration to the histogram that all threads share for a command.
     @FunctionalInterface
@@ -69,14 +69,14 @@ public final class CommandCounters {
             return;
         }
         sharedLatencies.add(command, tookNs);
-        if (calls[command] >= FREQUENT_CALLS_MIN && histogramCount < HISTOGRAMS_MAX) {
+        if (calls[command] >= CALLS_FOR_OWN_HISTOGRAM_MIN && histogramCount < HISTOGRAMS_MAX) {
             latencies[command] = LatencyHistogram.tryAllocateOffHeap();
             histogramCount += latencies[command] == null ? 0 : 1;
         }
     }
 
     /// Microseconds that all calls took.
-    public long totalUs() {
+    public long totalDurationUs() {
         return LongStream.of(durationsNs).sum() / 1000;
     }
 

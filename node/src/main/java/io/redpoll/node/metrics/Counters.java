@@ -19,7 +19,7 @@ public final class Counters {
     public final LongAdder expiredSubkeys = new LongAdder();
 
     /// Nanoseconds spent on finding and removing expired keys and fields.
-    public final LongAdder expiringNs = new LongAdder();
+    public final LongAdder expiryDurationNs = new LongAdder();
 
     /// Keys removed to stay below `maxmemory`.
     public final LongAdder evictedKeys = new LongAdder();
@@ -34,7 +34,7 @@ public final class Counters {
     private static final int ERROR_CODE_LENGTH_MAX = 64;
 
     /// Once the limit is reached, errors with new codes are counted under this name, as in Valkey.
-    private static final String OTHER_ERRORS = "ERRORSTATS_OVERFLOW";
+    private static final String OTHER_ERRORS_CODE = "ERRORSTATS_OVERFLOW";
 
     private final List<LoopCounters> loopCounters = new CopyOnWriteArrayList<>();
     private final Map<String, LongAdder> errorsByCode = new ConcurrentSkipListMap<>();
@@ -44,8 +44,8 @@ public final class Counters {
 
     private final List<Runnable> resetListeners = new CopyOnWriteArrayList<>();
     private final AtomicInteger resetGeneration = new AtomicInteger();
-    private volatile boolean countsSlots;
-    private volatile long countsSlotsSinceNs = System.nanoTime();
+    private volatile boolean isSlotCountingEnabled;
+    private volatile long slotCountingSinceNs = System.nanoTime();
 
     /// Creates the counters of one more thread.
     public LoopCounters newLoopCounters() {
@@ -57,23 +57,23 @@ public final class Counters {
     /// Counts an error reply.
     ///
     /// @param code its first word
-    public void error(String code) {
+    public void countErrorReply(String code) {
         var count = errorsByCode.get(code);
         if (count == null) {
-            count = errorCounterFor(truncate(code));
+            count = errorCounterFor(truncateErrorCode(code));
         }
         count.increment();
     }
 
     /// Keeps whole characters, because halves of surrogate pairs would give different metrics the same label.
-    private static String truncate(String code) {
+    private static String truncateErrorCode(String code) {
         var start = code.codePoints().limit(ERROR_CODE_LENGTH_MAX).toArray();
         return new String(start, 0, start.length);
     }
 
     private synchronized LongAdder errorCounterFor(String code) {
         boolean isFull = errorsByCode.size() >= ERROR_CODES_MAX - 1 && !errorsByCode.containsKey(code);
-        return errorsByCode.computeIfAbsent(isFull ? OTHER_ERRORS : code, none -> new LongAdder());
+        return errorsByCode.computeIfAbsent(isFull ? OTHER_ERRORS_CODE : code, none -> new LongAdder());
     }
 
     /// Error replies of any kind.
@@ -90,7 +90,7 @@ public final class Counters {
     public long sumOverLoops(ToLongFunction<LoopCounters> count) {
         int generation = resetGeneration();
         return loopCounters.stream()
-                .filter(loop -> loop.isOfGeneration(generation))
+                .filter(loop -> loop.hasResetGeneration(generation))
                 .mapToLong(count)
                 .sum();
     }
@@ -102,7 +102,7 @@ public final class Counters {
         int generation = resetGeneration();
         var sum = CommandCounters.Sum.NONE;
         for (var loop : loopCounters) {
-            if (loop.isOfGeneration(generation)) {
+            if (loop.hasResetGeneration(generation)) {
                 sum = sum.plus(loop.commandCounters, command);
             }
         }
@@ -111,27 +111,29 @@ public final class Counters {
 
     /// Starts or stops counting the cost of commands for each slot.
     public synchronized void setSlotCounting(boolean wanted) {
-        if (wanted && !countsSlots) {
-            countsSlotsSinceNs = System.nanoTime();
+        if (wanted && !isSlotCountingEnabled) {
+            slotCountingSinceNs = System.nanoTime();
         }
-        countsSlots = wanted;
+        isSlotCountingEnabled = wanted;
     }
 
     /// Whether the cost of commands is counted for each slot.
-    public boolean countsSlots() {
-        return countsSlots;
+    public boolean isSlotCountingEnabled() {
+        return isSlotCountingEnabled;
     }
 
     /// The microseconds since the counting for each slot was started.
     public long slotCountingElapsedUs() {
-        return (System.nanoTime() - countsSlotsSinceNs) / 1000;
+        return (System.nanoTime() - slotCountingSinceNs) / 1000;
     }
 
     /// The cost of commands for each slot, summed over all threads.
     public SlotCounters sumSlotCounters() {
         int generation = resetGeneration();
         var sum = new SlotCounters();
-        loopCounters.stream().filter(loop -> loop.isOfGeneration(generation)).forEach(loop -> loop.addSlotsTo(sum));
+        loopCounters.stream()
+                .filter(loop -> loop.hasResetGeneration(generation))
+                .forEach(loop -> loop.addSlotCountersTo(sum));
         return sum;
     }
 
@@ -155,7 +157,7 @@ public final class Counters {
         }
         int generation = resetGeneration();
         for (var loop : loopCounters) {
-            var part = loop.isOfGeneration(generation) ? loop.commandCounters.histogramOf(command) : null;
+            var part = loop.hasResetGeneration(generation) ? loop.commandCounters.histogramOf(command) : null;
             if (part != null) {
                 to.addAll(part);
             }
@@ -170,10 +172,10 @@ public final class Counters {
     /// Sets all counters to 0.
     public void reset() {
         resetGeneration.incrementAndGet();
-        countsSlotsSinceNs = System.nanoTime();
+        slotCountingSinceNs = System.nanoTime();
         expiredKeys.reset();
         expiredSubkeys.reset();
-        expiringNs.reset();
+        expiryDurationNs.reset();
         evictedKeys.reset();
         evictedScripts.reset();
         errorsByCode.clear();

@@ -40,8 +40,8 @@ public final class HotKeys {
     public record Found(
             Search search,
             boolean isOver,
-            long startedMs,
-            long tookMs,
+            long startedAtMs,
+            long durationMs,
             Cost totalCost,
             Cost selectedSlotsCost,
             Cost sampledCost,
@@ -51,13 +51,13 @@ public final class HotKeys {
 
     /// The cost of commands.
     ///
-    /// @param ns their duration, in nanoseconds
-    /// @param bytes the size of their requests and replies
-    public record Cost(long ns, long bytes) {
+    /// @param durationNs their duration, in nanoseconds
+    /// @param networkBytes the size of their requests and replies
+    public record Cost(long durationNs, long networkBytes) {
         static final Cost NONE = new Cost(0, 0);
 
         Cost plus(long moreNs, long moreBytes) {
-            return new Cost(ns + moreNs, bytes + moreBytes);
+            return new Cost(durationNs + moreNs, networkBytes + moreBytes);
         }
     }
 
@@ -75,8 +75,8 @@ public final class HotKeys {
     }
 
     private final Search search;
-    private final long startedMs;
-    private final long startedNs;
+    private final long startedAtMs;
+    private final long startedAtNs;
     private final ProcessorTime cpuTimeAtStart;
     private final @Nullable TopKeys topKeysByTime;
     private final @Nullable TopKeys topKeysByBytes;
@@ -84,20 +84,20 @@ public final class HotKeys {
     private Cost selectedSlotsCost = Cost.NONE;
     private Cost sampledCost = Cost.NONE;
     private @Nullable ProcessorTime cpuTimeAtEnd;
-    private long endedNs;
+    private long endedAtNs;
     private volatile boolean isOver;
 
     /// Starts the search.
     public HotKeys(Search search, long nowMs) {
         this.search = search;
-        this.startedMs = nowMs;
-        this.startedNs = System.nanoTime();
-        this.cpuTimeAtStart = processorTime();
+        this.startedAtMs = nowMs;
+        this.startedAtNs = System.nanoTime();
+        this.cpuTimeAtStart = readCpuTimeOrZero();
         this.topKeysByTime = search.ranksByTime() ? new TopKeys(search.topKeyCount()) : null;
         this.topKeysByBytes = search.ranksByBytes() ? new TopKeys(search.topKeyCount()) : null;
     }
 
-    private static ProcessorTime processorTime() {
+    private static ProcessorTime readCpuTimeOrZero() {
         try {
             return ProcessorTime.readCurrent();
         } catch (IOException e) {
@@ -111,21 +111,21 @@ public final class HotKeys {
     public boolean isRunning(long nowNs) {
         if (!isOver
                 && search.durationSeconds() > 0
-                && nowNs - startedNs >= TimeUnit.SECONDS.toNanos(search.durationSeconds())) {
-            end(startedNs + TimeUnit.SECONDS.toNanos(search.durationSeconds()));
+                && nowNs - startedAtNs >= TimeUnit.SECONDS.toNanos(search.durationSeconds())) {
+            stopSearch(startedAtNs + TimeUnit.SECONDS.toNanos(search.durationSeconds()));
         }
         return !isOver;
     }
 
     /// Stops the search; its results stay.
-    public void end() {
-        end(System.nanoTime());
+    public void stopSearch() {
+        stopSearch(System.nanoTime());
     }
 
-    private synchronized void end(long nowNs) {
+    private synchronized void stopSearch(long nowNs) {
         if (!isOver) {
-            endedNs = nowNs;
-            cpuTimeAtEnd = processorTime();
+            endedAtNs = nowNs;
+            cpuTimeAtEnd = readCpuTimeOrZero();
             isOver = true;
         }
     }
@@ -175,12 +175,12 @@ public final class HotKeys {
     /// The results so far.
     public synchronized Found results() {
         boolean hasEnded = !isRunning(System.nanoTime());
-        var after = cpuTimeAtEnd == null ? processorTime() : cpuTimeAtEnd;
-        long tookNs = (hasEnded ? endedNs : System.nanoTime()) - startedNs;
+        var after = cpuTimeAtEnd == null ? readCpuTimeOrZero() : cpuTimeAtEnd;
+        long tookNs = (hasEnded ? endedAtNs : System.nanoTime()) - startedAtNs;
         return new Found(
                 search,
                 hasEnded,
-                startedMs,
+                startedAtMs,
                 TimeUnit.NANOSECONDS.toMillis(tookNs),
                 totalCost,
                 selectedSlotsCost,

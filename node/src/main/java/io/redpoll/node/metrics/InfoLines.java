@@ -5,10 +5,10 @@ import java.util.function.Consumer;
 
 /// The lines of INFO, `name:value` each.
 public final class InfoLines {
-    private static final String[] UNITS = {"B", "K", "M", "G", "T", "P"};
+    private static final String[] BYTE_UNITS = {"B", "K", "M", "G", "T", "P"};
 
     private final Consumer<String> output;
-    private boolean hasSection;
+    private boolean hasWrittenSection;
 
     /// @param output gets each line without its line ending
     public InfoLines(Consumer<String> output) {
@@ -17,10 +17,10 @@ public final class InfoLines {
 
     /// Begins a section.
     public InfoLines beginSection(String title) {
-        if (hasSection) {
+        if (hasWrittenSection) {
             output.accept("");
         }
-        hasSection = true;
+        hasWrittenSection = true;
         output.accept("# " + title);
         return this;
     }
@@ -50,7 +50,7 @@ public final class InfoLines {
     }
 
     /// A number of bytes, followed by the same in a readable form: `name` and `name_human`.
-    public InfoLines bytesWithHuman(String name, long value) {
+    public InfoLines bytesAndHumanLines(String name, long value) {
         return line(name, value).line(name + "_human", formatHumanBytes(value));
     }
 
@@ -58,7 +58,7 @@ public final class InfoLines {
         if (bytes < 1024) {
             return bytes + "B";
         }
-        int unit = Math.min(UNITS.length - 1, (63 - Long.numberOfLeadingZeros(bytes)) / 10);
-        return String.format(Locale.ROOT, "%.2f%s", bytes / (double) (1L << (unit * 10)), UNITS[unit]);
+        int unit = Math.min(BYTE_UNITS.length - 1, (63 - Long.numberOfLeadingZeros(bytes)) / 10);
+        return String.format(Locale.ROOT, "%.2f%s", bytes / (double) (1L << (unit * 10)), BYTE_UNITS[unit]);
     }
 }

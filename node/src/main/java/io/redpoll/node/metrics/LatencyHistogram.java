@@ -13,21 +13,21 @@ import org.jspecify.annotations.Nullable;
 /// read slightly old values.
 public final class LatencyHistogram {
     /// Longer durations are counted as this one.
-    public static final long NS_MAX = 1_000_000_000;
+    public static final long DURATION_NS_MAX = 1_000_000_000;
 
     private static final int EXACT_BUCKET_COUNT = 256;
     private static final int SUB_BUCKET_BITS = 7;
     private static final int SUB_BUCKET_COUNT = 1 << SUB_BUCKET_BITS;
 
-    private static final int BUCKETS = bucketOf(NS_MAX) + 1;
-    private static final long[] ZEROS = new long[BUCKETS];
+    private static final int BUCKET_COUNT = bucketOf(DURATION_NS_MAX) + 1;
+    private static final long[] ZEROS = new long[BUCKET_COUNT];
 
     private final LongBuffer counts;
     private long totalCount;
 
     /// A histogram in the heap, for temporary use.
     public LatencyHistogram() {
-        this(LongBuffer.allocate(BUCKETS));
+        this(LongBuffer.allocate(BUCKET_COUNT));
     }
 
     private LatencyHistogram(LongBuffer counts) {
@@ -41,14 +41,14 @@ public final class LatencyHistogram {
         if (MemoryCeiling.PROCESS.isNearCeiling()) {
             return null;
         }
-        return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKETS * Long.BYTES)
+        return new LatencyHistogram(ByteBuffer.allocateDirect(BUCKET_COUNT * Long.BYTES)
                 .order(ByteOrder.nativeOrder())
                 .asLongBuffer());
     }
 
     /// Counts an event that happened `times` times.
     public void add(long ns, long times) {
-        addToBucket(bucketOf(Math.clamp(ns, 1, NS_MAX)), times);
+        addToBucket(bucketOf(Math.clamp(ns, 1, DURATION_NS_MAX)), times);
     }
 
     private void addToBucket(int index, long times) {
@@ -66,7 +66,7 @@ public final class LatencyHistogram {
 
     /// Adds the counts of another histogram.
     public void addAll(LatencyHistogram other) {
-        for (int i = 0; i < BUCKETS; i++) {
+        for (int i = 0; i < BUCKET_COUNT; i++) {
             addToBucket(i, other.counts.get(i));
         }
     }
@@ -82,20 +82,20 @@ public final class LatencyHistogram {
         long wanted = Math.max(1, (long) (percent / 100 * totalCount + 0.5));
         long seen = 0;
         int at = 0;
-        while (at < BUCKETS - 1 && seen + counts.get(at) < wanted) {
+        while (at < BUCKET_COUNT - 1 && seen + counts.get(at) < wanted) {
             seen += counts.get(at++);
         }
         return percent == 0 ? bucketLowerBoundNs(at) : bucketUpperBoundNs(at);
     }
 
     /// Reports how many events took at most 1, 2, 4, 8… microseconds. Skips the steps at which the count does not grow.
-    public void forEachPowerOfTwo(Level consumer) {
+    public void forEachCumulativeBucket(Level consumer) {
         long before = 0;
         long seen = 0;
         int next = 0;
-        for (long bound = 1024; seen < totalCount && bound <= 2 * NS_MAX; bound *= 2) {
+        for (long bound = 1024; seen < totalCount && bound <= 2 * DURATION_NS_MAX; bound *= 2) {
             int last = bucketOf(bound);
-            while (next <= last && next < BUCKETS) {
+            while (next <= last && next < BUCKET_COUNT) {
                 seen += counts.get(next++);
             }
             if (seen > before) {

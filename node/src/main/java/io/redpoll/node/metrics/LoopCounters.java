@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// the loop clears its own [when it next counts][#clearIfReset()].
 public final class LoopCounters {
     /// Commands run.
-    public long commandsRun;
+    public long processedCommands;
 
     /// Reads that found a key, and reads that did not.
     public long keyspaceHits;
@@ -24,7 +24,7 @@ public final class LoopCounters {
 
     private final Counters nodeCounters;
     private int resetGeneration;
-    private boolean skipsSlots;
+    private boolean areSlotCountersDisabled;
 
     LoopCounters(Counters nodeCounters) {
         this.nodeCounters = nodeCounters;
@@ -35,7 +35,7 @@ public final class LoopCounters {
     public void clearIfReset() {
         int now = nodeCounters.resetGeneration();
         if (resetGeneration != now) {
-            commandsRun = 0;
+            processedCommands = 0;
             keyspaceHits = 0;
             keyspaceMisses = 0;
             commandCounters.clear();
@@ -46,12 +46,12 @@ public final class LoopCounters {
 
     /// Leaves out the counters for each slot, which take 384 KB.
     public void disableSlotCounters() {
-        skipsSlots = true;
+        areSlotCountersDisabled = true;
     }
 
     /// The cost of commands for each slot; null if it is not counted. Called by the loop.
     public @Nullable SlotCounters slotCounters() {
-        if (!nodeCounters.countsSlots() || skipsSlots) {
+        if (!nodeCounters.isSlotCountingEnabled() || areSlotCountersDisabled) {
             return null;
         }
         var counters = slotCounters;
@@ -69,14 +69,14 @@ public final class LoopCounters {
     }
 
     /// Adds the counters for each slot to `sum`.
-    void addSlotsTo(SlotCounters sum) {
+    void addSlotCountersTo(SlotCounters sum) {
         var counters = slotCounters;
         if (counters != null) {
             sum.add(counters);
         }
     }
 
-    boolean isOfGeneration(int generation) {
+    boolean hasResetGeneration(int generation) {
         return resetGeneration == generation;
     }
 }

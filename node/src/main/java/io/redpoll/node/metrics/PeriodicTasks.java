@@ -18,7 +18,7 @@ public final class PeriodicTasks {
     private static final long IDLE_PERIOD_MS = 1_000;
 
     /// Up to this rate the node still counts as idle, because monitoring tools and sentinels always send some commands.
-    private static final long IDLE_OPERATIONS_PER_SECOND = 50;
+    private static final long IDLE_OPS_PER_SECOND_MAX = 50;
 
     private final ScheduledExecutorService timer;
     private final LongSupplier operationCount;
@@ -37,10 +37,10 @@ public final class PeriodicTasks {
     }
 
     public void start() {
-        timer.schedule(this::run, periodMs, TimeUnit.MILLISECONDS);
+        timer.schedule(this::runTasksAndReschedule, periodMs, TimeUnit.MILLISECONDS);
     }
 
-    private void run() {
+    private void runTasksAndReschedule() {
         for (var task : tasks) {
             try {
                 task.run();
@@ -51,7 +51,7 @@ public final class PeriodicTasks {
         long now = operationCount.getAsLong();
         long perSecond = (now - previousOperationCount) * 1_000 / periodMs;
         previousOperationCount = now;
-        periodMs = perSecond > IDLE_OPERATIONS_PER_SECOND ? PERIOD_MS : IDLE_PERIOD_MS;
+        periodMs = perSecond > IDLE_OPS_PER_SECOND_MAX ? PERIOD_MS : IDLE_PERIOD_MS;
         try {
             start();
         } catch (RejectedExecutionException ending) {

@@ -20,13 +20,13 @@ public final class RecentEntries<E> {
     /// The approximate heap memory of an entry, without its texts.
     private static final int ENTRY_OVERHEAD_BYTES = 200;
 
-    private final ToLongFunction<E> textBytes;
+    private final ToLongFunction<E> textBytesOf;
     private final Deque<E> entries = new ArrayDeque<>();
     private final HeapAccount heapAccount = HeapBudget.LOGS.openAccount(BYTES_MAX);
 
-    /// @param textBytes estimates the heap memory of an entry's texts
-    public RecentEntries(ToLongFunction<E> textBytes) {
-        this.textBytes = textBytes;
+    /// @param textBytesOf estimates the heap memory of an entry's texts
+    public RecentEntries(ToLongFunction<E> textBytesOf) {
+        this.textBytesOf = textBytesOf;
     }
 
     /// Adds an entry at the front. Removes the oldest entries if there are more than `entriesMax`, or if they take
@@ -38,7 +38,7 @@ public final class RecentEntries<E> {
     }
 
     private long bytesOf(E entry) {
-        return ENTRY_OVERHEAD_BYTES + textBytes.applyAsLong(entry);
+        return ENTRY_OVERHEAD_BYTES + textBytesOf.applyAsLong(entry);
     }
 
     /// Forgets the oldest if there are more than `entriesMax`.

@@ -46,10 +46,10 @@ public final class RedisLogFormatter extends Formatter {
     }
 
     /// Roles, as one letter.
-    public static final char MASTER = 'M';
-    public static final char REPLICA = 'S';
-    public static final char SENTINEL = 'X';
-    public static final char BEFORE_START = 'C';
+    public static final char ROLE_MASTER = 'M';
+    public static final char ROLE_REPLICA = 'S';
+    public static final char ROLE_SENTINEL = 'X';
+    public static final char ROLE_STARTING = 'C';
 
     /// Longer texts are truncated, because they may come from another process, and a line takes many copies of them.
     private static final int TEXT_LENGTH_MAX = 16 << 10;
@@ -192,8 +192,8 @@ public final class RedisLogFormatter extends Formatter {
 
     private String roleName() {
         return switch (role.get()) {
-            case REPLICA -> "replica";
-            case SENTINEL -> "sentinel";
+            case ROLE_REPLICA -> "replica";
+            case ROLE_SENTINEL -> "sentinel";
             default -> "primary";
         };
     }

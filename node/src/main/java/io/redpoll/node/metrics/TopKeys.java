@@ -40,7 +40,7 @@ final class TopKeys {
         }
     }
 
-    private final long[] sketch = new long[SKETCH_ROWS * SKETCH_COLUMNS];
+    private final long[] countMinSketch = new long[SKETCH_ROWS * SKETCH_COLUMNS];
     private final @Nullable Kept[] topKeys;
 
     /// For the names. A search has two rankings.
@@ -99,12 +99,12 @@ final class TopKeys {
     private long addToSketch(long hash, long amount) {
         long sum = Long.MAX_VALUE;
         for (int row = 0; row < SKETCH_ROWS; row++) {
-            sum = Math.min(sum, sketch[cellIndex(row, hash)]);
+            sum = Math.min(sum, countMinSketch[cellIndex(row, hash)]);
         }
         sum += amount;
         for (int row = 0; row < SKETCH_ROWS; row++) {
             int cell = cellIndex(row, hash);
-            sketch[cell] = Math.max(sketch[cell], sum);
+            countMinSketch[cell] = Math.max(countMinSketch[cell], sum);
         }
         return sum;
     }

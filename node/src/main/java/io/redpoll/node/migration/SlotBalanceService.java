@@ -71,7 +71,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
             }
         }
         keyspace.evictionLimit().receivableBytes().ifPresent(reply::setRoomBytes);
-        if (counters.countsSlots()) {
+        if (counters.isSlotCountingEnabled()) {
             var cost = counters.sumSlotCounters();
             reply.setMeasuredUs(counters.slotCountingElapsedUs());
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {

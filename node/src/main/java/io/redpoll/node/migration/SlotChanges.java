@@ -76,7 +76,7 @@ final class SlotChanges implements AutoCloseable {
         this.journal = journal;
         this.slots = slots;
         this.commandFinder = new CommandFinder(commands, true);
-        journal.activate();
+        journal.startRecording();
         var opened = journal.openReader(journal.publishedEnd());
         if (opened == null) {
             throw new IOException("the data was replaced meanwhile");
@@ -140,13 +140,13 @@ final class SlotChanges implements AutoCloseable {
             return false;
         }
         if (!journalReader.poll(BATCH_BYTES)) {
-            if (journalReader.isLost()) {
+            if (journalReader.hasLostPosition()) {
                 throw new IOException("clients write faster than the copy is sent");
             }
             LockSupport.parkNanos(UNPUBLISHED_WAIT_NS); // another thread is writing the next record
             return true;
         }
-        for (int at = 0; at < journalReader.polledBytes(); at += Frame.size(journalReader.polledAddress() + at)) {
+        for (int at = 0; at < journalReader.polledBytes(); at += Frame.totalBytes(journalReader.polledAddress() + at)) {
             long frame = journalReader.polledAddress() + at;
             boolean isCommand = (Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0;
             if (isCommand && (Frame.slot(frame) == Frame.NO_SLOT || slots.get(Frame.slot(frame)))) {

@@ -7,7 +7,7 @@ public interface CommandOutput {
     /// Begins a command whose first argument is the key.
     ///
     /// @param argumentCount how many follow the key
-    void command(String name, int argumentCount);
+    void beginCommand(String name, int argumentCount);
 
     void addArgument(long value);
 

@@ -33,7 +33,7 @@ public interface ModuleType {
     /// Moves all blocks, for defragmentation, and returns the new root.
     ///
     /// @param mover takes the address and the size of a block, and returns its new address
-    long move(LongBinaryOperator mover, long root);
+    long moveBlocks(LongBinaryOperator mover, long root);
 
     /// Writes the value for RDB files, DUMP and digests. Equal values must give equal output.
     void save(long root, ModuleOutput out);
@@ -50,5 +50,5 @@ public interface ModuleType {
     long load(ModuleInput in, SlabCache cache) throws ModuleDataException;
 
     /// Writes the commands that build the value at a key that does not exist. Each should have less than 1 MiB.
-    void rebuild(long root, CommandOutput out);
+    void writeRebuildCommands(long root, CommandOutput out);
 }

@@ -211,7 +211,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
     boolean isFileComplete() {
         var currentWriter = writer;
-        return currentWriter == null || isForRewriteOnly || currentWriter.isComplete();
+        return currentWriter == null || isForRewriteOnly || currentWriter.containsAllData();
     }
 
     /// Writes what was appended, and calls fsync.

@@ -106,7 +106,7 @@ public final class DataLoader {
     }
 
     private long run(RdbLoad load, RdbLoad.LibrarySink sink) throws IOException {
-        long bytes = load.run(sink);
+        long bytes = load.loadFile(sink);
         LOG.log(Level.INFO, "Done loading RDB, keys loaded: {0}, keys expired: {1}.", new Object[] {
             Long.toString(progress.keysLoaded()), Long.toString(progress.keysExpired())
         });
@@ -117,7 +117,7 @@ public final class DataLoader {
     /// because that server decides when they are deleted.
     ///
     /// @param isCancelled checked from time to time; if true, the load fails
-    /// @param onStreamDatabase gets the [database of the next command][RdbLoad#streamDatabase()]
+    /// @param onStreamDatabase gets the [database of the next command][RdbLoad#replicationDatabase()]
     /// @return the source texts of the libraries of functions in the file
     public List<byte[]> loadReceivedRdb(
             Path path, Keyspace into, BooleanSupplier isCancelled, IntConsumer onStreamDatabase) throws IOException {
@@ -130,7 +130,7 @@ public final class DataLoader {
             load.cancelWhen(isCancelled);
             var received = new ReceivedLibraries();
             run(load, received::add);
-            onStreamDatabase.accept(load.streamDatabase());
+            onStreamDatabase.accept(load.replicationDatabase());
             return received.texts();
         }
     }
@@ -165,7 +165,7 @@ public final class DataLoader {
                 }
 
                 @Override
-                public int argumentsNeeded(int count) {
+                public int argumentCountToKeep(int count) {
                     replay.prepareForArguments(count);
                     if (isRollback() && !CommandMemory.heapHasRoomFor(count)) {
                         throw new IllegalStateException("clients have left too little heap for a long command");

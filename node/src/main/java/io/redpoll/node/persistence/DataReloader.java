@@ -75,7 +75,7 @@ public final class DataReloader {
     /// @throws IllegalStateException if the file could not be replayed, so that the data is lost
     public boolean rollBackTo(long offset) throws IOException {
         return appendOnlyFile.withSettingsDeferred(currentWriter ->
-                currentWriter != null && currentWriter.isComplete() && rollBackTo(offset, currentWriter));
+                currentWriter != null && currentWriter.containsAllData() && rollBackTo(offset, currentWriter));
     }
 
     private boolean rollBackTo(long offset, AofWriter currentWriter) throws IOException {
@@ -156,7 +156,7 @@ public final class DataReloader {
             return false;
         }
         return appendOnlyFile.withSettingsDeferred(currentWriter -> {
-            if (currentWriter == null || !currentWriter.isComplete()) {
+            if (currentWriter == null || !currentWriter.containsAllData()) {
                 return false;
             }
             reloadLocked(currentWriter);
@@ -207,7 +207,7 @@ public final class DataReloader {
         appendOnlyFile.withSettingsDeferred(currentWriter -> {
             if (currentWriter == null
                     || appendOnlyFile.isForRewriteOnly()
-                    || !currentWriter.isComplete()
+                    || !currentWriter.containsAllData()
                     || !hasDiskRoomToClose(currentWriter)) {
                 missingWrites.onDataDeleted();
                 return false;
@@ -240,7 +240,7 @@ public final class DataReloader {
     }
 
     private boolean hasDiskRoomToClose(AofWriter currentWriter) {
-        return currentWriter.awaitWritten() && !servingState.is(ServingState.DISK_FULL);
+        return currentWriter.awaitAllRecordsWritten() && !servingState.is(ServingState.DISK_FULL);
     }
 
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger

@@ -59,7 +59,7 @@ public final class DumpCommands implements Family {
     /// cannot represent the value, or if there is no memory for it.
     void dump(Call call) {
         var key = call.at(1);
-        try (var writer = new RdbWriter().writes(rdbVersion.get(), call.clockMs());
+        try (var writer = new RdbWriter().withVersion(rdbVersion.get(), call.clockMs());
                 var reservation = new MemoryReservation(MemoryCeiling.PROCESS)) {
             writer.setGrowthCheck(bytes -> reserveOrThrow(reservation, bytes));
             replyWithPayload(call, key, writer, reservation);
@@ -183,8 +183,8 @@ public final class DumpCommands implements Family {
         int checksummedBytes = payload.length() - CHECKSUM_BYTES;
         long checksum = Memory.getLong(payload.address() + checksummedBytes);
         // As in Redis: a checksum of 0 means that there is none (cluster.c, verifyDumpPayload).
-        boolean isChecksumValid = checksum == 0 || checksum == Crc64.of(0, payload.address(), checksummedBytes);
-        if (version > RdbType.VERSION_READ_MAX || !isChecksumValid) {
+        boolean isChecksumValid = checksum == 0 || checksum == Crc64.update(0, payload.address(), checksummedBytes);
+        if (version > RdbType.READABLE_VERSION_MAX || !isChecksumValid) {
             throw CommandException.BAD_PAYLOAD_CHECKSUM;
         }
         return content;
@@ -215,7 +215,7 @@ public final class DumpCommands implements Family {
         }
         call.memory().reserve(size.estimatedBytes() - payload.length()); // every write has room to store its arguments
         // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
-        call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.entryWordsMax());
+        call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.streamEntryStringsMax());
     }
 
     private static void storeValue(Call call, Slice key, Slice payload, long expiresAt, boolean isRelative) {
@@ -228,7 +228,7 @@ public final class DumpCommands implements Family {
         }
         call.keys().deleteSilently(key);
         var value = KeyspaceRdbSink.forPayload(call.data());
-        value.begin(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
+        value.beginValue(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
         try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES)) {
             reader.readValue(value);
         } catch (RdbException e) {

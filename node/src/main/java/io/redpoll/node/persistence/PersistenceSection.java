@@ -77,7 +77,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("aof_commands_loaded", recovery.loader().loadedCommandCount());
         if (writer != null && isAppendOnly) {
             to.line("aof_current_size", writer.totalBytes());
-            to.line("aof_base_size", writer.baselineBytes());
+            to.line("aof_base_size", writer.bytesAfterLastRewrite());
             to.line("aof_pending_rewrite", 0);
             to.line("aof_buffer_length", journal.file().lagBytes());
             to.line("aof_pending_bio_fsync", 0);
@@ -88,7 +88,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("disk_free_bytes", bytes.free());
         to.line("disk_total_bytes", bytes.total());
         if (servingState.is(ServingState.LOADING)) {
-            recovery.loader().progress().write(to);
+            recovery.loader().progress().writeInfoFields(to);
         }
     }
 }

@@ -15,7 +15,7 @@ final class RdbPositions {
     /// The generation of the journal after the start. It changes whenever the data is replaced.
     private volatile long resetGenerationAtStart = -1;
 
-    /// @param owner returns this node's present [SavedPosition#owner()]
+    /// @param owner returns this node's present [SavedPosition#nodeAndShardId()]
     RdbPositions(Journal journal, Supplier<String> owner) {
         this.journal = journal;
         this.owner = owner;
@@ -47,9 +47,9 @@ final class RdbPositions {
     /// resynchronization. Does nothing for a [lossy][SavedPosition#asLossy()] file.
     void continueJournal() {
         var found = loadedPosition;
-        if (found != null && found.owner().equals(owner.get())) {
+        if (found != null && found.nodeAndShardId().equals(owner.get())) {
             journal.resetTo(found.offset(), found.epochs());
-            journal.activate();
+            journal.startRecording();
         }
     }
 

@@ -152,7 +152,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 writer.writeByte(RdbOpcode.IDLE);
                 writer.writeLength(keyspace.idleSeconds(mark));
             } else if (savesFrequency) {
-                writer.writeByte(RdbOpcode.FREQUENCY);
+                writer.writeByte(RdbOpcode.LFU_FREQUENCY);
                 writer.writeByte(keyspace.frequency(mark));
             }
             recordCount.incrementAndGet();
@@ -198,8 +198,8 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             keyCountByDb[i] = keyspace.size(i);
             volatileKeyCountByDb[i] = keyspace.volatileKeyCount(i);
         }
-        overwrittenRecords.forEachPart(part -> part.writer.writes(version, nowMs));
-        var writer = snapshotThreadPart.writer.writes(version, nowMs);
+        overwrittenRecords.forEachPart(part -> part.writer.withVersion(version, nowMs));
+        var writer = snapshotThreadPart.writer.withVersion(version, nowMs);
         writer.writeHeader();
         if (base != null) {
             writer.writeByte(RdbOpcode.AUX);

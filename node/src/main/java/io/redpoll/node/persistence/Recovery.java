@@ -126,7 +126,7 @@ public final class Recovery implements AutoCloseable {
             return null;
         }
         var upgrade = new AofUpgrade(appendOnlyFile.config(), disk, snapshot.path());
-        var base = upgrade.run();
+        var base = upgrade.createBaseFromOldFiles();
         if (base != null) {
             LOG.log(Level.INFO, "There is no append-only file yet: {0} becomes its base", base);
         }
@@ -137,15 +137,15 @@ public final class Recovery implements AutoCloseable {
             upgrade.undoRdbCopy();
             throw e;
         }
-        if (loaded.isOutdated()
+        if (loaded.mayLackRecentWrites()
                 && !new OutdatedMark(appendOnlyFile.config(), disk)
                         .readShardId()
                         .equals(shardId.get())) {
             LOG.warning("The append-only file is from before this node has joined its present master");
-            loaded = loaded.withoutHistory();
+            loaded = loaded.withoutEpochHistory();
         }
         journal.resetTo(loaded.endPosition(), loaded.epochs());
-        outdatedLogEnd = loaded.isOutdated() ? loaded.endPosition() : -1;
+        outdatedLogEnd = loaded.mayLackRecentWrites() ? loaded.endPosition() : -1;
         if (loaded.commandCount() > 0) {
             rdbPositions.setLoadedPosition(null); // the data is no longer that of the base
         }
@@ -162,7 +162,7 @@ public final class Recovery implements AutoCloseable {
     ///
     /// @return empty if the journal does not record every change, or if a write is missing from the data
     public Optional<SavedPosition> positionToSave() {
-        boolean isKnown = journal.isActive() || rdbPositions.isUnchangedBase();
+        boolean isKnown = journal.isRecording() || rdbPositions.isUnchangedBase();
         return isKnown && !missingWrites.hasAny() ? Optional.of(rdbPositions.currentPosition()) : Optional.empty();
     }
 

@@ -124,7 +124,7 @@ public final class Rewriter implements AutoCloseable {
             LOG.log(
                     Level.INFO,
                     "Starting automatic rewriting of AOF: {0} bytes, {1} when it was last rewritten",
-                    new Object[] {Long.toString(writer.totalBytes()), Long.toString(writer.baselineBytes())});
+                    new Object[] {Long.toString(writer.totalBytes()), Long.toString(writer.bytesAfterLastRewrite())});
             requestRewrite();
         }
     }
@@ -282,7 +282,7 @@ public final class Rewriter implements AutoCloseable {
                 rewrite.isRdb() && snapshotConfig.get().usesChecksums());
         try {
             boolean isComplete =
-                    snapshots.write(snapshot, encoder, piece -> sum.write(piece, rewrite.baseChannel()), true);
+                    snapshots.write(snapshot, encoder, piece -> sum.write(piece, rewrite.baseFileChannel()), true);
             if (!isComplete) {
                 var reason = isCancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
                 if (!recovery.appendOnlyFile().isFileComplete()) {
@@ -291,7 +291,7 @@ public final class Rewriter implements AutoCloseable {
                 throw new IllegalStateException(reason);
             }
             if (rewrite.isRdb()) {
-                sum.writeChecksum(rewrite.baseChannel());
+                sum.writeChecksum(rewrite.baseFileChannel());
             }
             rewrite.commit();
             LOG.info(String.format(

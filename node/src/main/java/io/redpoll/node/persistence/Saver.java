@@ -350,7 +350,7 @@ public final class Saver implements AutoCloseable {
                 var saved = journalPosition
                         .get()
                         .map(exact -> version.fieldExpiryFormat() == FieldTimes.NONE ? exact.asLossy() : exact)
-                        .map(SavedPosition::text)
+                        .map(SavedPosition::toAuxValue)
                         .orElse("");
                 rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
                 countersAtStart[0] = new Saved(keyspace.changes(), keyspace.flushAllCount());
@@ -364,7 +364,7 @@ public final class Saver implements AutoCloseable {
             if (!snapshots.write(snapshot, rdb, file::write, isThrottled)) {
                 return null;
             }
-            file.complete();
+            file.syncAndRename();
             warnOfLostFieldExpiry(rdb);
         } finally {
             currentSnapshot = null;
@@ -437,7 +437,7 @@ public final class Saver implements AutoCloseable {
             if (!snapshots.write(snapshot, rdb, pieces, false)) {
                 return null;
             }
-            file.complete();
+            file.syncAndRename();
             warnOfLostFieldExpiry(rdb);
             return path;
         } catch (UncheckedIOException e) {

@@ -30,7 +30,7 @@ public final class Crc64 {
     private Crc64() {}
 
     /// Continues the checksum `crc` with bytes outside the heap; begin with 0.
-    public static long of(long crc, long address, long length) {
+    public static long update(long crc, long address, long length) {
         long rest = crc;
         long at = address;
         long end = address + length;

@@ -17,25 +17,25 @@ import org.jspecify.annotations.Nullable;
 /// Stores the values that are read from RDB data, one key after another. Each key's slot is locked meanwhile.
 public final class KeyspaceRdbSink implements RdbSink {
     /// The name of the command, the key and the ID.
-    private static final int XADD_WORDS = 3;
+    private static final int XADD_LEADING_ARGUMENTS = 3;
 
     private final Access access;
-    private final boolean keepsChunks;
+    private final boolean preservesStreamChunks;
     private Slice key = new Slice();
     private long expiresAtMs = Strings.NO_EXPIRY;
     private int currentType = Type.NONE;
 
     // Whether the RDB data of the current stream says how many entries each group has read.
-    private boolean streamHasEntriesRead;
+    private boolean hasEntriesReadCounter;
     private @Nullable StreamGroup group;
     private @Nullable StreamConsumer consumer;
 
     /// The names of a stream's chunk whose first entry comes next.
     private @Nullable SharedNames chunkFieldNames;
 
-    private KeyspaceRdbSink(Access access, boolean keepsChunks) {
+    private KeyspaceRdbSink(Access access, boolean preservesStreamChunks) {
         this.access = access;
-        this.keepsChunks = keepsChunks;
+        this.preservesStreamChunks = preservesStreamChunks;
     }
 
     /// Streams keep the chunks that they have in the file, so that they do not grow.
@@ -51,7 +51,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     /// Begins a new value, which replaces the one at the key.
     ///
     /// @param newExpiryMs a time, or [Strings#NO_EXPIRY]
-    public void begin(Slice newKey, long newExpiryMs) {
+    public void beginValue(Slice newKey, long newExpiryMs) {
         access.requireLoadRoom(newKey.length());
         key = newKey;
         expiresAtMs = newExpiryMs;
@@ -95,7 +95,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void onField(Slice field, Slice value, long fieldExpiresAtMs) {
+    public void onHashField(Slice field, Slice value, long fieldExpiresAtMs) {
         access.requireLoadRoom((long) field.length() + value.length());
         if (beginIfFirstElement(Type.HASH)) {
             access.hashes().openForWrite(key);
@@ -134,7 +134,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     }
 
     @Override
-    public void module(RdbModuleValue value) throws RdbException {
+    public void onModuleValue(RdbModuleValue value) throws RdbException {
         access.requireLoadRoom(value.memoryBytes());
         var values = access.moduleValues();
         long root = value.load(values.cache());
@@ -150,7 +150,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
         // The append-only file may get the entry as one XADD, whose arguments must fit into the heap at the next start.
-        if (2L * pairs + XADD_WORDS > RespLimits.FROM_MASTER.argumentsMax()) {
+        if (2L * pairs + XADD_LEADING_ARGUMENTS > RespLimits.FROM_MASTER.argumentsMax()) {
             access.refuseIfReplicating();
         }
         long bytes = 0;
@@ -159,7 +159,7 @@ public final class KeyspaceRdbSink implements RdbSink {
         }
         access.requireLoadRoom(bytes);
         createStream();
-        if (keepsChunks) {
+        if (preservesStreamChunks) {
             access.streams().loadEntry(id, words, pairs, chunkFieldNames);
         } else {
             access.streams().append(id, words, 0, pairs);
@@ -178,7 +178,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onStreamMetadata(StreamId last, StreamId deleted, long added, boolean hasEntriesRead) {
         createStream(); // if the stream has no entries
         access.streams().setMetadata(last, added, deleted);
-        streamHasEntriesRead = hasEntriesRead;
+        hasEntriesReadCounter = hasEntriesRead;
     }
 
     @Override
@@ -213,7 +213,7 @@ public final class KeyspaceRdbSink implements RdbSink {
                 .create(
                         name,
                         delivered,
-                        streamHasEntriesRead ? read : stream.content().entriesAddedUpTo(delivered));
+                        hasEntriesReadCounter ? read : stream.content().entriesAddedUpTo(delivered));
         group = stream.content().findGroup(name);
     }
 

@@ -44,7 +44,7 @@ public final class LoadProgress {
     }
 
     /// The fields of INFO during loading (server.c, genRedisInfoString).
-    public void write(InfoLines to) {
+    public void writeInfoFields(InfoLines to) {
         long elapsedMs = Math.max(1, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs));
         long done = loadedBytes;
         long etaSeconds = done == 0 ? 1 : Math.max(0, (totalBytes - done) * elapsedMs / done / 1000);

@@ -12,17 +12,17 @@ import java.util.Arrays;
 ///
 /// Used by one thread at a time.
 public final class Lzf {
-    private static final int TABLE_BITS = 13;
+    private static final int HASH_TABLE_BITS = 13;
     private static final int LITERALS_MAX = 32;
     private static final int DISTANCE_MAX = 1 << 13;
-    private static final int MATCH_MIN = 3;
-    private static final int MATCH_MAX = 264;
-    private static final int LONG_MATCH = 7;
+    private static final int MATCH_LENGTH_MIN = 3;
+    private static final int MATCH_LENGTH_MAX = 264;
+    private static final int LONG_MATCH_THRESHOLD = 7;
     private static final int HASH_FACTOR = 0x9e3779b1;
 
     /// The position of the last occurrence of three bytes, plus [#positionBase]. Lower values belong to earlier
     /// inputs.
-    private final int[] lastPositions = new int[1 << TABLE_BITS];
+    private final int[] lastPositions = new int[1 << HASH_TABLE_BITS];
 
     private int positionBase = 1;
 
@@ -40,7 +40,7 @@ public final class Lzf {
         int literals = 0;
         int at = 0;
         while (at < length) {
-            int match = at + MATCH_MIN <= length ? findMatch(from, at) : -1;
+            int match = at + MATCH_LENGTH_MIN <= length ? findMatch(from, at) : -1;
             if (match < 0) {
                 literals++;
                 at++;
@@ -51,8 +51,8 @@ public final class Lzf {
             } else {
                 out = literals == 0 ? out : putLiterals(from + at - literals, literals, out, end);
                 literals = 0;
-                int run = run(from, match, at, length);
-                out = out < 0 ? out : putReference(at - match - 1, run - 2, out, end);
+                int run = matchLength(from, match, at, length);
+                out = out < 0 ? out : putBackReference(at - match - 1, run - 2, out, end);
                 at += run;
             }
             if (out < 0) {
@@ -66,7 +66,7 @@ public final class Lzf {
     /// An earlier position at which the three bytes at `at` also occur; -1 if none is known. Also records `at`.
     private int findMatch(long from, int at) {
         int three = readThreeBytes(from + at);
-        int cell = (three * HASH_FACTOR) >>> (32 - TABLE_BITS);
+        int cell = (three * HASH_FACTOR) >>> (32 - HASH_TABLE_BITS);
         int place = lastPositions[cell] - positionBase;
         lastPositions[cell] = at + positionBase;
         return place >= 0 && at - place <= DISTANCE_MAX && readThreeBytes(from + place) == three ? place : -1;
@@ -76,9 +76,9 @@ public final class Lzf {
         return (Memory.getShort(address) & 0xffff) | (Memory.getByte(address + 2) << 16);
     }
 
-    private static int run(long from, int match, int at, int length) {
-        int lengthMax = Math.min(MATCH_MAX, length - at);
-        int run = MATCH_MIN;
+    private static int matchLength(long from, int match, int at, int length) {
+        int lengthMax = Math.min(MATCH_LENGTH_MAX, length - at);
+        int run = MATCH_LENGTH_MIN;
         while (run < lengthMax && Memory.getByte(from + match + run) == Memory.getByte(from + at + run)) {
             run++;
         }
@@ -94,16 +94,16 @@ public final class Lzf {
         return out + 1 + count;
     }
 
-    private static long putReference(int distance, int length, long out, long end) {
+    private static long putBackReference(int distance, int length, long out, long end) {
         if (out + 3 > end) {
             return -1;
         }
         long next = out;
-        if (length < LONG_MATCH) {
+        if (length < LONG_MATCH_THRESHOLD) {
             Memory.putByte(next++, (byte) ((length << 5) | (distance >>> 8)));
         } else {
-            Memory.putByte(next++, (byte) ((LONG_MATCH << 5) | (distance >>> 8)));
-            Memory.putByte(next++, (byte) (length - LONG_MATCH));
+            Memory.putByte(next++, (byte) ((LONG_MATCH_THRESHOLD << 5) | (distance >>> 8)));
+            Memory.putByte(next++, (byte) (length - LONG_MATCH_THRESHOLD));
         }
         Memory.putByte(next++, (byte) distance);
         return next;
@@ -122,7 +122,7 @@ public final class Lzf {
                 continue;
             }
             int run = control >>> 5;
-            if (run == LONG_MATCH && at < end) {
+            if (run == LONG_MATCH_THRESHOLD && at < end) {
                 run += Memory.getByte(at++) & 0xff;
             }
             length += run + 2;
@@ -153,7 +153,7 @@ public final class Lzf {
                 continue;
             }
             int run = (control >>> 5) + 2;
-            if (run == LONG_MATCH + 2) {
+            if (run == LONG_MATCH_THRESHOLD + 2) {
                 if (at == end) {
                     return false;
                 }

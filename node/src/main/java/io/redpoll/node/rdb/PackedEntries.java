@@ -15,7 +15,7 @@ final class PackedEntries {
         ZIPMAP
     }
 
-    private static final int END = 0xff;
+    private static final int END_MARKER = 0xff;
     private static final int COUNT_UNKNOWN = 0xffff;
     private static final int LISTPACK_HEADER_BYTES = 6;
     private static final int ZIPLIST_HEADER_BYTES = 10;
@@ -41,7 +41,7 @@ final class PackedEntries {
         } else {
             long header = consumeBytes(format == Format.LISTPACK ? LISTPACK_HEADER_BYTES : ZIPLIST_HEADER_BYTES);
             if (Memory.getInt(header) != block.length()) {
-                throw damagedError();
+                throw corruptDataError();
             }
             if (format == Format.LISTPACK) {
                 declaredCount = Memory.getShort(header + 4) & 0xffff;
@@ -53,7 +53,7 @@ final class PackedEntries {
     }
 
     /// Starts at the current position of another iterator, in the same block.
-    PackedEntries open(PackedEntries other) {
+    PackedEntries openAtPositionOf(PackedEntries other) {
         format = other.format;
         startAddress = other.nextAddress;
         endAddress = other.endAddress;
@@ -78,13 +78,13 @@ final class PackedEntries {
     /// @throws RdbException if there is none, and the block does not end here
     boolean hasNext() throws RdbException {
         if (nextAddress == endAddress) {
-            throw damagedError();
+            throw corruptDataError();
         }
-        if ((Memory.getByte(nextAddress) & 0xff) != END) {
+        if ((Memory.getByte(nextAddress) & 0xff) != END_MARKER) {
             return true;
         }
         if (nextAddress + 1 != endAddress || (declaredCount != COUNT_UNKNOWN && declaredCount != entriesRead)) {
-            throw damagedError();
+            throw corruptDataError();
         }
         return false;
     }
@@ -95,7 +95,7 @@ final class PackedEntries {
     /// @throws RdbException if there is no next entry, or it is damaged
     Slice next(RdbString into) throws RdbException {
         if (!hasNext()) {
-            throw damagedError();
+            throw corruptDataError();
         }
         entriesRead++;
         return switch (format) {
@@ -109,7 +109,7 @@ final class PackedEntries {
     long nextNumber(RdbString into) throws RdbException {
         var text = next(into);
         if (!text.isLong()) {
-            throw damagedError();
+            throw corruptDataError();
         }
         return text.toLong();
     }
@@ -124,24 +124,24 @@ final class PackedEntries {
 
     private Slice readListpackValue(RdbString into, int encoding) throws RdbException {
         if (encoding < 0x80) {
-            return into.of(encoding);
+            return into.formatNumber(encoding);
         }
         if (encoding < 0xc0) {
             return readString(into, encoding & 63);
         }
         if (encoding < 0xe0) {
-            return into.of(((encoding << 27) >> 19) | readByte());
+            return into.formatNumber(((encoding << 27) >> 19) | readByte());
         }
         if (encoding < 0xf0) {
             return readString(into, ((encoding & 15) << 8) | readByte());
         }
         return switch (encoding) {
             case 0xf0 -> readString(into, Memory.getInt(consumeBytes(4)));
-            case 0xf1 -> into.of(Memory.getShort(consumeBytes(2)));
-            case 0xf2 -> into.of(readInt24());
-            case 0xf3 -> into.of(Memory.getInt(consumeBytes(4)));
-            case 0xf4 -> into.of(Memory.getLong(consumeBytes(8)));
-            default -> throw damagedError();
+            case 0xf1 -> into.formatNumber(Memory.getShort(consumeBytes(2)));
+            case 0xf2 -> into.formatNumber(readInt24());
+            case 0xf3 -> into.formatNumber(Memory.getInt(consumeBytes(4)));
+            case 0xf4 -> into.formatNumber(Memory.getLong(consumeBytes(8)));
+            default -> throw corruptDataError();
         };
     }
 
@@ -159,16 +159,16 @@ final class PackedEntries {
         }
         return switch (encoding) {
             case 0x80 -> readString(into, Integer.reverseBytes(Memory.getInt(consumeBytes(4))));
-            case 0xc0 -> into.of(Memory.getShort(consumeBytes(2)));
-            case 0xd0 -> into.of(Memory.getInt(consumeBytes(4)));
-            case 0xe0 -> into.of(Memory.getLong(consumeBytes(8)));
-            case 0xf0 -> into.of(readInt24());
-            case 0xfe -> into.of(Memory.getByte(consumeBytes(1)));
+            case 0xc0 -> into.formatNumber(Memory.getShort(consumeBytes(2)));
+            case 0xd0 -> into.formatNumber(Memory.getInt(consumeBytes(4)));
+            case 0xe0 -> into.formatNumber(Memory.getLong(consumeBytes(8)));
+            case 0xf0 -> into.formatNumber(readInt24());
+            case 0xfe -> into.formatNumber(Memory.getByte(consumeBytes(1)));
             default -> {
                 if (encoding < 0xf1 || encoding > 0xfd) {
-                    throw damagedError();
+                    throw corruptDataError();
                 }
-                yield into.of(encoding - 0xf1);
+                yield into.formatNumber(encoding - 0xf1);
             }
         };
     }
@@ -187,7 +187,7 @@ final class PackedEntries {
     }
 
     private Slice readString(RdbString into, int length) throws RdbException {
-        return into.of(consumeBytes(length), length);
+        return into.wrap(consumeBytes(length), length);
     }
 
     private int readInt24() throws RdbException {
@@ -202,14 +202,14 @@ final class PackedEntries {
     /// Skips the next `length` bytes, after checking that they exist.
     private long consumeBytes(long length) throws RdbException {
         if (length < 0 || length > endAddress - nextAddress) {
-            throw damagedError();
+            throw corruptDataError();
         }
         long here = nextAddress;
         nextAddress += length;
         return here;
     }
 
-    private static RdbException damagedError() {
+    private static RdbException corruptDataError() {
         return new RdbException("a packed block is damaged");
     }
 }

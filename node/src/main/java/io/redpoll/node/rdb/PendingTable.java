@@ -14,7 +14,7 @@ import io.redpoll.platform.bytes.Memory;
 ///      8  long  one bit for each entry that a consumer has taken
 /// ```
 final class PendingTable implements AutoCloseable {
-    private static final int RUN_ENTRIES = 16;
+    private static final int ENTRIES_PER_ROW = 16;
     private static final int ROW_BYTES = 16;
     private static final int ASSIGNED_BITS_OFFSET = 8;
 
@@ -22,7 +22,7 @@ final class PendingTable implements AutoCloseable {
     private static final int ENTRY_BYTES_MIN = 25;
 
     /// The size of the table is an `int`.
-    private static final long ENTRIES_MAX = Integer.MAX_VALUE / ROW_BYTES * (long) RUN_ENTRIES;
+    private static final long ENTRIES_MAX = Integer.MAX_VALUE / ROW_BYTES * (long) ENTRIES_PER_ROW;
 
     private final RdbReader reader;
     private final RdbString tableBuffer = new RdbString();
@@ -31,28 +31,28 @@ final class PendingTable implements AutoCloseable {
     private long assignedCount;
 
     // The entry that was read last.
-    private long deliveredMs;
-    private long deliveries;
+    private long deliveredAtMs;
+    private long deliveryCount;
 
     PendingTable(RdbReader reader) {
         this.reader = reader;
     }
 
     /// Reads the list of a group; returns false if it is too long or not in order.
-    boolean readList() throws RdbException {
+    boolean readPendingEntries() throws RdbException {
         entryCount = reader.readCount();
         assignedCount = 0;
         if (entryCount > Math.min(reader.remainingBytes() / ENTRY_BYTES_MIN, ENTRIES_MAX)) {
             return false;
         }
         tableAddress = tableBuffer
-                .reserve((int) Math.ceilDiv(entryCount, RUN_ENTRIES) * ROW_BYTES)
+                .reserve((int) Math.ceilDiv(entryCount, ENTRIES_PER_ROW) * ROW_BYTES)
                 .address();
         var last = StreamId.MIN;
         for (long i = 0; i < entryCount; i++) {
-            if (i % RUN_ENTRIES == 0) {
-                Memory.putLong(rowAddress(i / RUN_ENTRIES), reader.position());
-                Memory.putLong(rowAddress(i / RUN_ENTRIES) + ASSIGNED_BITS_OFFSET, 0);
+            if (i % ENTRIES_PER_ROW == 0) {
+                Memory.putLong(rowAddress(i / ENTRIES_PER_ROW), reader.position());
+                Memory.putLong(rowAddress(i / ENTRIES_PER_ROW) + ASSIGNED_BITS_OFFSET, 0);
             }
             var id = readEntry();
             if (i > 0 && !id.isAfter(last)) {
@@ -71,24 +71,24 @@ final class PendingTable implements AutoCloseable {
 
     private StreamId readEntry() throws RdbException {
         var id = readId();
-        deliveredMs = Math.max(0, reader.readLongLE()); // XCLAIM cannot recreate a negative time
-        deliveries = reader.readLength();
+        deliveredAtMs = Math.max(0, reader.readLongLE()); // XCLAIM cannot recreate a negative time
+        deliveryCount = reader.readLength();
         return id;
     }
 
     /// Assigns an entry to a consumer; returns false if the entry does not exist or already has a consumer. Leaves the
     /// reader where it was.
-    boolean assignEntry(StreamId id) throws RdbException {
+    boolean tryAssignToConsumer(StreamId id) throws RdbException {
         long position = reader.position();
-        boolean isTaken = entryCount > 0 && assignEntryInRun(id, findRun(id));
+        boolean isTaken = entryCount > 0 && tryAssignInRow(id, findRow(id));
         reader.seek(position);
         return isTaken;
     }
 
     /// The last run that does not begin after this id, or else the first one.
-    private long findRun(StreamId id) throws RdbException {
+    private long findRow(StreamId id) throws RdbException {
         long low = 0;
-        long high = (entryCount - 1) / RUN_ENTRIES;
+        long high = (entryCount - 1) / ENTRIES_PER_ROW;
         while (low < high) {
             long middle = (low + high + 1) >>> 1;
             reader.seek(Memory.getLong(rowAddress(middle)));
@@ -101,10 +101,10 @@ final class PendingTable implements AutoCloseable {
         return low;
     }
 
-    private boolean assignEntryInRun(StreamId id, long run) throws RdbException {
+    private boolean tryAssignInRow(StreamId id, long run) throws RdbException {
         reader.seek(Memory.getLong(rowAddress(run)));
         long taken = Memory.getLong(rowAddress(run) + ASSIGNED_BITS_OFFSET);
-        for (int i = 0; i < Math.min(RUN_ENTRIES, entryCount - run * RUN_ENTRIES); i++) {
+        for (int i = 0; i < Math.min(ENTRIES_PER_ROW, entryCount - run * ENTRIES_PER_ROW); i++) {
             if (readEntry().equals(id) && (taken & 1L << i) == 0) {
                 Memory.putLong(rowAddress(run) + ASSIGNED_BITS_OFFSET, taken | 1L << i);
                 assignedCount++;
@@ -115,12 +115,12 @@ final class PendingTable implements AutoCloseable {
     }
 
     /// The delivery time of the most recently assigned entry.
-    long deliveredMs() {
-        return deliveredMs;
+    long deliveredAtMs() {
+        return deliveredAtMs;
     }
 
-    long deliveries() {
-        return deliveries < 0 ? Long.MAX_VALUE : deliveries; // unsigned in the file
+    long deliveryCount() {
+        return deliveryCount < 0 ? Long.MAX_VALUE : deliveryCount; // unsigned in the file
     }
 
     boolean isAllAssigned() {

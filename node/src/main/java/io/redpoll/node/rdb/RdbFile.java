@@ -59,7 +59,7 @@ public final class RdbFile implements AutoCloseable {
         private Slice key = new Slice();
         private long expiresAtMs;
         private long idleSeconds;
-        private int frequency;
+        private int lfuFrequency;
         private long typePosition;
         private long valuePosition;
 
@@ -91,8 +91,8 @@ public final class RdbFile implements AutoCloseable {
         }
 
         /// How often the key is used; −1 if the file does not contain that.
-        public int frequency() {
-            return frequency;
+        public int lfuFrequency() {
+            return lfuFrequency;
         }
 
         /// A hash of the key, of 64 bits.
@@ -104,7 +104,7 @@ public final class RdbFile implements AutoCloseable {
         /// differs for others.
         ///
         /// @throws IOException if the value is damaged
-        public long digest() throws IOException {
+        public long valueDigest() throws IOException {
             var digest = new ValueDigest();
             try (var value = new RdbReader(mappedFile.address() + valuePosition, reader.position() - valuePosition)) {
                 value.readValue(Memory.getByte(mappedFile.address() + typePosition) & 0xff, digest);
@@ -125,9 +125,9 @@ public final class RdbFile implements AutoCloseable {
             long end = reader.position();
             var footer = ByteBuffer.allocate(PAYLOAD_FOOTER_BYTES).order(ByteOrder.LITTLE_ENDIAN);
             footer.putShort((short) version);
-            long sum = Crc64.of(0, mappedFile.address() + typePosition, 1);
-            sum = Crc64.of(sum, mappedFile.address() + valuePosition, end - valuePosition);
-            sum = Crc64.of(sum, footerBytes.copyOf(footer.array()).address(), Short.BYTES);
+            long sum = Crc64.update(0, mappedFile.address() + typePosition, 1);
+            sum = Crc64.update(sum, mappedFile.address() + valuePosition, end - valuePosition);
+            sum = Crc64.update(sum, footerBytes.copyOf(footer.array()).address(), Short.BYTES);
             footer.putLong(sum);
             out.write(Memory.getByte(mappedFile.address() + typePosition));
             var part = new byte[(int) Math.min(COPY_BUFFER_BYTES, end - valuePosition)];
@@ -140,17 +140,17 @@ public final class RdbFile implements AutoCloseable {
         }
 
         /// Returns false, and stops before the value, if that belongs to a module type that the node lacks.
-        private boolean read(int firstByte) throws RdbException {
+        private boolean tryRead(int firstByte) throws RdbException {
             expiresAtMs = 0;
             idleSeconds = -1;
-            frequency = -1;
+            lfuFrequency = -1;
             int code = firstByte;
-            while (RdbPartLoader.isAttribute(code)) {
+            while (RdbPartLoader.isKeyMetadataOpcode(code)) {
                 switch (code) {
                     case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(1, reader.readLongLE());
                     case RdbOpcode.EXPIRES_SECONDS -> expiresAtMs = Math.max(1, reader.readIntLE() * 1000L);
                     case RdbOpcode.IDLE -> idleSeconds = reader.readCount();
-                    default -> frequency = reader.readByte();
+                    default -> lfuFrequency = reader.readByte();
                 }
                 code = reader.readByte();
             }
@@ -169,7 +169,7 @@ public final class RdbFile implements AutoCloseable {
     ///
     /// @throws IOException if the file is damaged, or has unsupported data
     public void read(Visitor visitor) throws IOException {
-        long end = readSnapshot(visitor);
+        long end = readRdbPreamble(visitor);
         if (end < mappedFile.byteSize()) {
             throw new IOException("%s is damaged: at byte %d: there is more data after the end of the file's content"
                     .formatted(path, end));
@@ -179,7 +179,7 @@ public final class RdbFile implements AutoCloseable {
     /// Like [#read], for a file that continues with commands after the snapshot.
     ///
     /// @return how long the snapshot is
-    public long readSnapshot(Visitor visitor) throws IOException {
+    public long readRdbPreamble(Visitor visitor) throws IOException {
         var reader = new RdbReader(mappedFile.address(), mappedFile.byteSize());
         try (reader) {
             int version = RdbHeader.readVersion(mappedFile.address(), reader);
@@ -204,7 +204,7 @@ public final class RdbFile implements AutoCloseable {
                     case RdbOpcode.MODULE_AUX -> skipModuleData(reader, visitor);
                     case RdbOpcode.FUNCTION_PRE_GA -> throw new RdbException("it contains data that no node can load");
                     default -> {
-                        if (entry.read(code)) {
+                        if (entry.tryRead(code)) {
                             visitor.onEntry(entry);
                         } else {
                             skipModuleData(reader, visitor);
@@ -233,7 +233,7 @@ public final class RdbFile implements AutoCloseable {
     private void verifyChecksum(RdbReader reader) throws RdbException {
         long content = reader.position();
         long storedChecksum = reader.readLongLE();
-        if (storedChecksum != 0 && storedChecksum != Crc64.of(0, mappedFile.address(), content)) {
+        if (storedChecksum != 0 && storedChecksum != Crc64.update(0, mappedFile.address(), content)) {
             throw new RdbException("its checksum is wrong");
         }
     }

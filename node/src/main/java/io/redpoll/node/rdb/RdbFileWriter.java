@@ -10,10 +10,10 @@ import java.nio.file.Path;
 
 /// Writes an RDB file under a temporary name, and renames it once all of it is on disk.
 ///
-/// Used by one thread. If it is closed before [#complete()], the file is deleted.
+/// Used by one thread. If it is closed before [#syncAndRename()], the file is deleted.
 public final class RdbFileWriter implements AutoCloseable {
     /// As in Redis: data is flushed in portions, so that the last sync is short (REDIS_AUTOSYNC_BYTES).
-    private static final int SYNC_BYTES = 32 << 20;
+    private static final int FSYNC_INTERVAL_BYTES = 32 << 20;
 
     private final Disk disk;
     private final Path temporaryPath;
@@ -44,7 +44,7 @@ public final class RdbFileWriter implements AutoCloseable {
         /// Writes a piece to the file, and adds it to the checksum.
         public void write(ByteBuf piece, WritableByteChannel to) throws IOException {
             if (isEnabled) {
-                crc = Crc64.of(crc, piece.memoryAddress() + piece.readerIndex(), piece.readableBytes());
+                crc = Crc64.update(crc, piece.memoryAddress() + piece.readerIndex(), piece.readableBytes());
             }
             writeAll(piece.nioBuffer(), to);
         }
@@ -65,14 +65,14 @@ public final class RdbFileWriter implements AutoCloseable {
     public void write(ByteBuf piece) throws IOException {
         checksum.write(piece, file);
         unsyncedBytes += piece.readableBytes();
-        if (unsyncedBytes >= SYNC_BYTES) {
+        if (unsyncedBytes >= FSYNC_INTERVAL_BYTES) {
             file.sync();
             unsyncedBytes = 0;
         }
     }
 
     /// Completes the file and renames it, replacing any older file; durable when this returns.
-    public void complete() throws IOException {
+    public void syncAndRename() throws IOException {
         checksum.writeChecksum(file);
         file.sync();
         file.close();

@@ -5,14 +5,14 @@ import java.nio.charset.StandardCharsets;
 
 /// The first bytes of an RDB file: the name of the server that defined the format, and the version.
 public final class RdbHeader {
-    private static final String REDIS = "REDIS";
-    private static final String VALKEY = "VALKEY";
+    private static final String REDIS_MAGIC = "REDIS";
+    private static final String VALKEY_MAGIC = "VALKEY";
     private static final int BYTES = 9;
 
     /// The range of format versions that belong to neither Redis nor Valkey.
-    private static final int FOREIGN_VERSION_MIN = 14;
+    private static final int UNKNOWN_VERSION_MIN = 14;
 
-    private static final int FOREIGN_VERSION_MAX = 79;
+    private static final int UNKNOWN_VERSION_MAX = 79;
 
     private static final int CHECKSUM_VERSION_MIN = 5;
 
@@ -25,7 +25,7 @@ public final class RdbHeader {
 
     /// Whether bytes begin as an RDB file does.
     public static boolean isPresentAt(long address, long size) {
-        return size >= BYTES && (startsWith(address, REDIS) || startsWith(address, VALKEY));
+        return size >= BYTES && (startsWith(address, REDIS_MAGIC) || startsWith(address, VALKEY_MAGIC));
     }
 
     /// Reads the header, and returns the version.
@@ -37,15 +37,15 @@ public final class RdbHeader {
         if (!isPresentAt(address, BYTES)) {
             throw new RdbException("it is not an RDB file");
         }
-        int magic = startsWith(address, VALKEY) ? VALKEY.length() : REDIS.length();
+        int magic = startsWith(address, VALKEY_MAGIC) ? VALKEY_MAGIC.length() : REDIS_MAGIC.length();
         var digits = readText(address + magic, BYTES - magic);
         if (!digits.matches("[0-9]+")) {
             throw new RdbException("the version of the format is not a number");
         }
         int version = Integer.parseInt(digits);
         if (version < 1
-                || version > RdbType.VERSION_READ_MAX
-                || (version >= FOREIGN_VERSION_MIN && version <= FOREIGN_VERSION_MAX)) {
+                || version > RdbType.READABLE_VERSION_MAX
+                || (version >= UNKNOWN_VERSION_MIN && version <= UNKNOWN_VERSION_MAX)) {
             throw new RdbException("it has version " + version + " of the format, which is not supported");
         }
         return version;

@@ -24,7 +24,7 @@ public final class RdbLoad {
     }
 
     private final Path path;
-    private final long address;
+    private final long fileAddress;
     private final RdbReader reader;
     private final Keyspace keyspace;
     private final long nowMs;
@@ -36,7 +36,7 @@ public final class RdbLoad {
     private long checksum;
     private long checksummedBytes;
     private int database;
-    private String streamDatabase = "0";
+    private String replicationDatabase = "0";
     private @Nullable SavedPosition savedPosition;
     private BooleanSupplier isCancelled = () -> false;
 
@@ -44,12 +44,12 @@ public final class RdbLoad {
     private @Nullable RdbPart pendingPart;
 
     /// @param path the file, for error messages
-    /// @param address the address of the file's bytes
+    /// @param fileAddress the address of the file's bytes
     /// @param dropsExpired whether expired keys are left out
     /// @param verifiesChecksum whether the file's checksum is checked
     public RdbLoad(
             Path path,
-            long address,
+            long fileAddress,
             long size,
             Keyspace keyspace,
             long nowMs,
@@ -57,13 +57,13 @@ public final class RdbLoad {
             boolean verifiesChecksum,
             LoadProgress progress) {
         this.path = path;
-        this.address = address;
-        this.reader = new RdbReader(address, size);
+        this.fileAddress = fileAddress;
+        this.reader = new RdbReader(fileAddress, size);
         this.keyspace = keyspace;
         this.nowMs = nowMs;
         this.verifiesChecksum = verifiesChecksum;
         this.progress = progress;
-        this.loaders = new RdbLoaders(address, keyspace, nowMs, dropsExpired);
+        this.loaders = new RdbLoaders(fileAddress, keyspace, nowMs, dropsExpired);
     }
 
     /// Makes the load fail as soon as a condition is true, which is checked about once for each MB.
@@ -76,17 +76,17 @@ public final class RdbLoad {
     /// @return the size of the file including its checksum; other data may follow it
     /// @throws IOException if the file is damaged, or has data that cannot be loaded; the message names the byte
     ///     and says what to do
-    public long run(LibrarySink libraries) throws IOException {
+    public long loadFile(LibrarySink libraries) throws IOException {
         long at = 0;
         try {
-            version = RdbHeader.readVersion(address, reader);
+            version = RdbHeader.readVersion(fileAddress, reader);
             while (true) {
                 at = reader.position();
                 int code = reader.readByte();
                 if (code == RdbOpcode.END) {
                     break;
                 }
-                if (isEntry(code)) {
+                if (startsEntry(code)) {
                     scanEntry(code);
                 } else {
                     loadPart();
@@ -95,19 +95,19 @@ public final class RdbLoad {
                 }
                 if (reader.position() - checksummedBytes >= CHECKSUM_STEP_BYTES) {
                     updateChecksum(reader.position());
-                    progress.update(checksummedBytes, loaders.keysLoaded(), loaders.keysExpired());
+                    progress.update(checksummedBytes, loaders.keysLoaded(), loaders.expiredKeysSkipped());
                 }
             }
             loadPart();
             verifyChecksum();
             loaders.awaitAllParts();
-            if (loaders.keysEmpty() > 0) {
+            if (loaders.emptyKeysSkipped() > 0) {
                 LOG.log(
                         Level.WARNING,
                         "Skipped {0} keys whose collection has no elements in the RDB file, as Redis does",
-                        Long.toString(loaders.keysEmpty()));
+                        Long.toString(loaders.emptyKeysSkipped()));
             }
-            progress.update(reader.position(), loaders.keysLoaded(), loaders.keysExpired());
+            progress.update(reader.position(), loaders.keysLoaded(), loaders.expiredKeysSkipped());
         } catch (RdbException e) {
             var located = e.withPosition(reader.position(), at);
             throw new IOException(
@@ -155,16 +155,16 @@ public final class RdbLoad {
     /// it.
     ///
     /// @throws IOException if there is no such database here
-    public int streamDatabase() throws IOException {
-        int number = streamDatabase.matches("[0-9]{1,9}") ? Integer.parseInt(streamDatabase) : -1;
+    public int replicationDatabase() throws IOException {
+        int number = replicationDatabase.matches("[0-9]{1,9}") ? Integer.parseInt(replicationDatabase) : -1;
         if (number < 0 || number >= keyspace.databaseCount()) {
             throw new IOException("the master writes to a database that does not exist here (databases)");
         }
         return number;
     }
 
-    private static boolean isEntry(int code) {
-        return code < RdbOpcode.SLOT_INFO || RdbPartLoader.isAttribute(code);
+    private static boolean startsEntry(int code) {
+        return code < RdbOpcode.SLOT_INFO || RdbPartLoader.isKeyMetadataOpcode(code);
     }
 
     private void selectDatabase(long number) throws RdbException {
@@ -180,10 +180,10 @@ public final class RdbLoad {
             case "redis-ver" -> LOG.log(Level.INFO, "Loading RDB produced by version {0}", text);
             case "valkey-ver" -> LOG.log(Level.INFO, "Loading RDB produced by Valkey version {0}", text);
             case "ctime" -> logFileAge(text);
-            case "repl-stream-db" -> streamDatabase = text;
+            case "repl-stream-db" -> replicationDatabase = text;
             case SavedPosition.AUX_FIELD_NAME -> {
                 savedPosition = SavedPosition.parse(text);
-                loaders.keepExpired(); // replicas have these keys, too, and must be told when they are deleted
+                loaders.keepExpiredKeys(); // replicas have these keys, too, and must be told when they are deleted
             }
             default -> {}
         }
@@ -206,8 +206,8 @@ public final class RdbLoad {
             pendingPart = new RdbPart(database, reader.position() - 1);
         }
         int type = code;
-        while (RdbPartLoader.isAttribute(type)) {
-            RdbPartLoader.skipAttribute(type, reader);
+        while (RdbPartLoader.isKeyMetadataOpcode(type)) {
+            RdbPartLoader.skipKeyMetadata(type, reader);
             type = reader.readByte();
         }
         long key = reader.position();
@@ -240,7 +240,7 @@ public final class RdbLoad {
 
     private void updateChecksum(long position) {
         if (verifiesChecksum) {
-            checksum = Crc64.of(checksum, address + checksummedBytes, position - checksummedBytes);
+            checksum = Crc64.update(checksum, fileAddress + checksummedBytes, position - checksummedBytes);
         }
         checksummedBytes = position;
     }

@@ -30,8 +30,8 @@ final class RdbLoaders implements AutoCloseable {
 
     private final ExecutorService threads;
     private final AtomicLong keysLoaded = new AtomicLong();
-    private final AtomicLong keysExpired = new AtomicLong();
-    private final AtomicLong keysEmpty = new AtomicLong();
+    private final AtomicLong expiredKeysSkipped = new AtomicLong();
+    private final AtomicLong emptyKeysSkipped = new AtomicLong();
     private final AtomicReference<@Nullable Exception> failure = new AtomicReference<>();
 
     /// @param address where the file's bytes are
@@ -54,8 +54,8 @@ final class RdbLoaders implements AutoCloseable {
     }
 
     /// From now on, expired keys are loaded, too.
-    void keepExpired() {
-        allLoaders.forEach(RdbPartLoader::keepExpired);
+    void keepExpiredKeys() {
+        allLoaders.forEach(RdbPartLoader::keepExpiredKeys);
     }
 
     /// Loads a part on another thread; waits while too many are in progress.
@@ -67,10 +67,10 @@ final class RdbLoaders implements AutoCloseable {
         throwIfFailed();
         threads.execute(() -> {
             try {
-                long expired = loader.run(part);
-                keysExpired.addAndGet(expired);
-                keysEmpty.addAndGet(loader.keysEmpty());
-                keysLoaded.addAndGet(part.entryCount() - expired - loader.keysEmpty());
+                long expired = loader.load(part);
+                expiredKeysSkipped.addAndGet(expired);
+                emptyKeysSkipped.addAndGet(loader.emptyKeysSkipped());
+                keysLoaded.addAndGet(part.entryCount() - expired - loader.emptyKeysSkipped());
             } catch (RdbException | RuntimeException e) {
                 failure.compareAndSet(null, e);
             } finally {
@@ -103,13 +103,13 @@ final class RdbLoaders implements AutoCloseable {
     }
 
     /// Number of keys that were left out so far because they had expired.
-    long keysExpired() {
-        return keysExpired.get();
+    long expiredKeysSkipped() {
+        return expiredKeysSkipped.get();
     }
 
     /// Number of keys that were left out so far because they are collections without elements.
-    long keysEmpty() {
-        return keysEmpty.get();
+    long emptyKeysSkipped() {
+        return emptyKeysSkipped.get();
     }
 
     @Override

@@ -28,8 +28,8 @@ public final class RdbModuleValue {
         } catch (ModuleDataException e) {
             throw invalidValueError(e);
         }
-        if (reader.readCount() != RdbModules.END) {
-            throw new RdbException(RdbModules.DAMAGED_MESSAGE);
+        if (reader.readCount() != RdbModules.OPCODE_END) {
+            throw new RdbException(RdbModules.CORRUPT_DATA_MESSAGE);
         }
     }
 
@@ -57,10 +57,10 @@ public final class RdbModuleValue {
     /// Passes on all items.
     void writeTo(ModuleOutput out) throws RdbException {
         reader.seek(startPosition);
-        for (long kind = reader.readCount(); kind != RdbModules.END; kind = reader.readCount()) {
+        for (long kind = reader.readCount(); kind != RdbModules.OPCODE_END; kind = reader.readCount()) {
             switch ((int) kind) {
-                case RdbModules.UNSIGNED -> out.writeUnsigned(reader.readLength());
-                case RdbModules.DOUBLE -> out.writeDouble(Double.longBitsToDouble(reader.readLongLE()));
+                case RdbModules.OPCODE_UNSIGNED -> out.writeUnsigned(reader.readLength());
+                case RdbModules.OPCODE_DOUBLE -> out.writeDouble(Double.longBitsToDouble(reader.readLongLE()));
                 default -> out.writeString(reader.readString(stringBuffer));
             }
         }
@@ -77,17 +77,17 @@ public final class RdbModuleValue {
     private final class Items implements ModuleInput {
         @Override
         public long readUnsigned() throws ModuleDataException {
-            return readItem(RdbModules.UNSIGNED, reader::readLength);
+            return readItem(RdbModules.OPCODE_UNSIGNED, reader::readLength);
         }
 
         @Override
         public double readDouble() throws ModuleDataException {
-            return Double.longBitsToDouble(readItem(RdbModules.DOUBLE, reader::readLongLE));
+            return Double.longBitsToDouble(readItem(RdbModules.OPCODE_DOUBLE, reader::readLongLE));
         }
 
         @Override
         public Slice readString() throws ModuleDataException {
-            return readItem(RdbModules.STRING, () -> reader.readString(stringBuffer));
+            return readItem(RdbModules.OPCODE_STRING, () -> reader.readString(stringBuffer));
         }
 
         private <T> T readItem(int kind, Item<T> item) throws ModuleDataException {

@@ -12,33 +12,33 @@ import org.jspecify.annotations.Nullable;
 /// id: 9 characters of 6 bits, 10 bits for the version · for each item: its kind, its content · END
 /// ```
 final class RdbModules {
-    static final int END = 0;
-    static final int SIGNED = 1;
-    static final int UNSIGNED = 2;
-    static final int FLOAT = 3;
-    static final int DOUBLE = 4;
-    static final int STRING = 5;
+    static final int OPCODE_END = 0;
+    static final int OPCODE_SIGNED = 1;
+    static final int OPCODE_UNSIGNED = 2;
+    static final int OPCODE_FLOAT = 3;
+    static final int OPCODE_DOUBLE = 4;
+    static final int OPCODE_STRING = 5;
 
-    static final String DAMAGED_MESSAGE = "data of a module is damaged";
+    static final String CORRUPT_DATA_MESSAGE = "data of a module is damaged";
 
-    private static final String ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
-    private static final int NAME_LENGTH = 9;
+    private static final String TYPE_NAME_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+    private static final int TYPE_NAME_LENGTH = 9;
     private static final int VERSION_BITS = 10;
 
     private RdbModules() {}
 
     static long typeId(ModuleType type) {
         long id = 0;
-        for (int i = 0; i < NAME_LENGTH; i++) {
-            id = id << 6 | ALPHABET.indexOf(type.name().charAt(i));
+        for (int i = 0; i < TYPE_NAME_LENGTH; i++) {
+            id = id << 6 | TYPE_NAME_ALPHABET.indexOf(type.name().charAt(i));
         }
         return id << VERSION_BITS | type.encodingVersion();
     }
 
     static String typeName(long id) {
         var name = new StringBuilder();
-        for (int i = 1; i <= NAME_LENGTH; i++) {
-            name.append(ALPHABET.charAt((int) (id >>> (Long.SIZE - 6 * i)) & 63));
+        for (int i = 1; i <= TYPE_NAME_LENGTH; i++) {
+            name.append(TYPE_NAME_ALPHABET.charAt((int) (id >>> (Long.SIZE - 6 * i)) & 63));
         }
         return name.toString();
     }
@@ -52,29 +52,29 @@ final class RdbModules {
     }
 
     /// Writes a value, beginning with the number of its type.
-    static void write(ModuleType type, long root, RdbWriter out) {
+    static void writeValue(ModuleType type, long root, RdbWriter out) {
         out.writeTypeAndKey(RdbType.MODULE);
         out.writeLength(typeId(type));
         type.save(root, new ModuleOutput() {
             @Override
             public void writeUnsigned(long value) {
-                out.writeLength(UNSIGNED);
+                out.writeLength(OPCODE_UNSIGNED);
                 out.writeLength(value);
             }
 
             @Override
             public void writeDouble(double value) {
-                out.writeLength(DOUBLE);
+                out.writeLength(OPCODE_DOUBLE);
                 out.writeLittleEndian(Double.doubleToRawLongBits(value), Double.BYTES);
             }
 
             @Override
             public void writeString(Slice value) {
-                out.writeLength(STRING);
+                out.writeLength(OPCODE_STRING);
                 out.writeString(value);
             }
         });
-        out.writeLength(END);
+        out.writeLength(OPCODE_END);
     }
 
     /// The error for a value whose id has no [#findType(long)].

@@ -17,7 +17,7 @@ public final class RdbOpcode {
     public static final int IDLE = 248;
 
     /// Followed by a byte: how often the next key is used (its LFU counter).
-    public static final int FREQUENCY = 249;
+    public static final int LFU_FREQUENCY = 249;
 
     /// Followed by two strings: the name and the value of a metadata field of the file.
     public static final int AUX = 250;

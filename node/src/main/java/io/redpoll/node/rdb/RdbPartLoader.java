@@ -10,7 +10,7 @@ final class RdbPartLoader implements AutoCloseable {
     /// How many keys are prefetched into the CPU cache together.
     private static final int PREFETCH_BATCH_KEYS = 64;
 
-    private final long address;
+    private final long fileAddress;
     private final Keyspace keyspace;
     private final long nowMs;
     private volatile boolean dropsExpired;
@@ -22,18 +22,18 @@ final class RdbPartLoader implements AutoCloseable {
     private final long[] hashes = new long[RdbPart.ENTRIES_MAX];
     private final int[] slots = new int[RdbPart.ENTRIES_MAX];
 
-    private long keysExpired;
-    private long keysEmpty;
+    private long expiredKeysSkipped;
+    private long emptyKeysSkipped;
 
     // The attributes of the next entry.
     private long expiresAtMs;
     private long idleSeconds;
-    private int frequency;
+    private int lfuFrequency;
 
-    /// @param address where the file's bytes are
+    /// @param fileAddress where the file's bytes are
     /// @param dropsExpired whether expired keys are left out
-    RdbPartLoader(long address, Keyspace keyspace, long nowMs, boolean dropsExpired) {
-        this.address = address;
+    RdbPartLoader(long fileAddress, Keyspace keyspace, long nowMs, boolean dropsExpired) {
+        this.fileAddress = fileAddress;
         this.keyspace = keyspace;
         this.nowMs = nowMs;
         this.dropsExpired = dropsExpired;
@@ -45,7 +45,7 @@ final class RdbPartLoader implements AutoCloseable {
     }
 
     /// From now on, expired keys are loaded, too.
-    void keepExpired() {
+    void keepExpiredKeys() {
         dropsExpired = false;
     }
 
@@ -53,8 +53,8 @@ final class RdbPartLoader implements AutoCloseable {
     ///
     /// @return how many entries were left out because they had expired
     /// @throws RdbException with the position in the file
-    long run(RdbPart part) throws RdbException {
-        var reader = new RdbReader(address + part.startPosition, part.bytes());
+    long load(RdbPart part) throws RdbException {
+        var reader = new RdbReader(fileAddress + part.startPosition, part.bytes());
         int entry = 0;
         try (reader) {
             for (; entry < part.entryCount(); entry++) {
@@ -64,15 +64,15 @@ final class RdbPartLoader implements AutoCloseable {
                 slots[entry] = key.slot();
             }
             access.begin(part.database, Access.BEFORE_ANY_EXPIRY);
-            keysExpired = 0;
-            keysEmpty = 0;
+            expiredKeysSkipped = 0;
+            emptyKeysSkipped = 0;
             int slotEnd = 0;
             for (entry = 0; entry < part.entryCount(); ) {
                 if (entry % PREFETCH_BATCH_KEYS == 0) {
                     prefetchKeys(part, entry, reader);
                 }
                 if (entry == slotEnd) {
-                    slotEnd = sameSlotEndIndex(part, entry);
+                    slotEnd = endOfEntriesInSameSlot(part, entry);
                     access.expectKeysInSlot(slotEnd - entry);
                 }
                 int slot = slots[entry];
@@ -89,17 +89,17 @@ final class RdbPartLoader implements AutoCloseable {
         } catch (RdbException e) {
             throw e.withPosition(part.startPosition + reader.position(), part.startPosition + part.entryOffset(entry));
         }
-        return keysExpired;
+        return expiredKeysSkipped;
     }
 
     /// How many entries of the last part were left out because they are collections without elements.
-    long keysEmpty() {
-        return keysEmpty;
+    long emptyKeysSkipped() {
+        return emptyKeysSkipped;
     }
 
     /// The end index (exclusive) of the run of entries that starts at `first` and is in one slot. Our own files are
     /// ordered by slot.
-    private int sameSlotEndIndex(RdbPart part, int first) {
+    private int endOfEntriesInSameSlot(RdbPart part, int first) {
         int end = first + 1;
         while (end < part.entryCount() && slots[end] == slots[first]) {
             end++;
@@ -127,43 +127,43 @@ final class RdbPartLoader implements AutoCloseable {
     private void loadEntry(int entry, RdbReader reader) throws RdbException {
         expiresAtMs = Strings.NO_EXPIRY;
         idleSeconds = -1;
-        frequency = -1;
+        lfuFrequency = -1;
         int type = reader.readByte();
-        while (isAttribute(type)) {
-            readAttribute(type, reader);
+        while (isKeyMetadataOpcode(type)) {
+            readKeyMetadata(type, reader);
             type = reader.readByte();
         }
         var key = readKey(entry, reader);
         if (dropsExpired && expiresAtMs != Strings.NO_EXPIRY && expiresAtMs <= nowMs) {
-            reader.readValue(type, RdbSink.IGNORING);
-            keysExpired++;
+            reader.readValue(type, RdbSink.NO_OP);
+            expiredKeysSkipped++;
             return;
         }
-        sink.begin(key, expiresAtMs);
+        sink.beginValue(key, expiresAtMs);
         boolean hasElements = reader.readValue(type, sink);
         sink.endValue();
         if (!hasElements) {
-            keysEmpty++;
+            emptyKeysSkipped++;
             return;
         }
         if (idleSeconds >= 0) {
             access.keys().setIdleSeconds(key, idleSeconds);
         }
-        if (frequency >= 0) {
-            access.keys().setFrequency(key, frequency);
+        if (lfuFrequency >= 0) {
+            access.keys().setFrequency(key, lfuFrequency);
         }
     }
 
     /// Whether this byte begins an attribute of the next entry.
-    static boolean isAttribute(int code) {
+    static boolean isKeyMetadataOpcode(int code) {
         return switch (code) {
-            case RdbOpcode.EXPIRES_MS, RdbOpcode.EXPIRES_SECONDS, RdbOpcode.IDLE, RdbOpcode.FREQUENCY -> true;
+            case RdbOpcode.EXPIRES_MS, RdbOpcode.EXPIRES_SECONDS, RdbOpcode.IDLE, RdbOpcode.LFU_FREQUENCY -> true;
             default -> false;
         };
     }
 
     /// Skips the bytes after the first byte of an attribute.
-    static void skipAttribute(int code, RdbReader reader) throws RdbException {
+    static void skipKeyMetadata(int code, RdbReader reader) throws RdbException {
         switch (code) {
             case RdbOpcode.EXPIRES_MS -> reader.skip(Long.BYTES);
             case RdbOpcode.EXPIRES_SECONDS -> reader.skip(Integer.BYTES);
@@ -172,13 +172,13 @@ final class RdbPartLoader implements AutoCloseable {
         }
     }
 
-    private void readAttribute(int code, RdbReader reader) throws RdbException {
+    private void readKeyMetadata(int code, RdbReader reader) throws RdbException {
         switch (code) {
             case RdbOpcode.EXPIRES_MS -> expiresAtMs = Math.max(Access.BEFORE_ANY_EXPIRY + 1, reader.readLongLE());
             case RdbOpcode.EXPIRES_SECONDS ->
                 expiresAtMs = Math.max(Access.BEFORE_ANY_EXPIRY + 1, reader.readIntLE() * 1000L);
             case RdbOpcode.IDLE -> idleSeconds = reader.readCount();
-            default -> frequency = reader.readByte();
+            default -> lfuFrequency = reader.readByte();
         }
     }
 

@@ -19,10 +19,10 @@ import java.nio.charset.StandardCharsets;
 public final class RdbReader implements AutoCloseable {
     /// If a string claims to be longer than this many times its compressed size, the claim is verified before memory is
     /// allocated for it.
-    private static final int TRUSTED_RATIO_MAX = 4;
+    private static final int TRUSTED_COMPRESSION_RATIO_MAX = 4;
 
     /// A shorter string fits into the margin of the memory ceiling.
-    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
+    private static final int MEMORY_CHECK_THRESHOLD_BYTES = 1 << 20;
 
     /// The longest text of a score in old files, which store its length in one byte.
     private static final int SCORE_BYTES_MAX = 255;
@@ -53,7 +53,7 @@ public final class RdbReader implements AutoCloseable {
     private boolean isSpecialEncoding;
 
     /// The total decompressed size of the strings that were skipped.
-    private long decompressedSkippedBytes;
+    private long skippedBytesUncompressed;
 
     public RdbReader(long address, long length) {
         startAddress = address;
@@ -78,7 +78,7 @@ public final class RdbReader implements AutoCloseable {
 
     /// Like [#position()], plus the decompressed size of the strings that were skipped.
     long decompressedPosition() {
-        return position() + decompressedSkippedBytes;
+        return position() + skippedBytesUncompressed;
     }
 
     /// Reads a type byte and the value after it.
@@ -122,7 +122,7 @@ public final class RdbReader implements AutoCloseable {
                 for (long left = count; left > 0; left--) {
                     long relativeExpiry = readCount();
                     var field = readString(firstBuffer);
-                    sink.onField(
+                    sink.onHashField(
                             field,
                             readString(secondBuffer),
                             relativeExpiry == 0
@@ -162,7 +162,7 @@ public final class RdbReader implements AutoCloseable {
                 yield true;
             }
             case RdbType.MODULE -> {
-                sink.module(new RdbModuleValue(readModuleType(), this, firstBuffer));
+                sink.onModuleValue(new RdbModuleValue(readModuleType(), this, firstBuffer));
                 yield true;
             }
             default -> throw new RdbException("values of type " + type + " are not supported");
@@ -178,10 +178,10 @@ public final class RdbReader implements AutoCloseable {
             case RdbType.SORTED_SET -> sink.onSortedSetMember(name, readTextScore());
             case RdbType.SORTED_SET_2 ->
                 sink.onSortedSetMember(name, requireValidScore(Double.longBitsToDouble(readLongLE())));
-            case RdbType.HASH -> sink.onField(name, readString(secondBuffer), Strings.NO_EXPIRY);
+            case RdbType.HASH -> sink.onHashField(name, readString(secondBuffer), Strings.NO_EXPIRY);
             default -> {
                 var value = readString(secondBuffer);
-                sink.onField(name, value, checkedFieldExpiryMs(readLongLE()));
+                sink.onHashField(name, value, checkedFieldExpiryMs(readLongLE()));
             }
         }
     }
@@ -199,9 +199,9 @@ public final class RdbReader implements AutoCloseable {
                 case RdbType.HASH_WITH_TTL_LISTPACK -> {
                     var value = entries.next(secondBuffer);
                     long at = entries.nextNumber(thirdBuffer);
-                    sink.onField(name, value, at == 0 ? Strings.NO_EXPIRY : checkedFieldExpiryMs(at));
+                    sink.onHashField(name, value, at == 0 ? Strings.NO_EXPIRY : checkedFieldExpiryMs(at));
                 }
-                default -> sink.onField(name, entries.next(secondBuffer), Strings.NO_EXPIRY);
+                default -> sink.onHashField(name, entries.next(secondBuffer), Strings.NO_EXPIRY);
             }
         }
         return entries.entriesRead() > 0;
@@ -247,7 +247,7 @@ public final class RdbReader implements AutoCloseable {
                 readModuleType();
                 skipModuleData();
             }
-            default -> readValue(type, RdbSink.IGNORING); // which throws an exception with the reason
+            default -> readValue(type, RdbSink.NO_OP); // which throws an exception with the reason
         }
     }
 
@@ -277,9 +277,9 @@ public final class RdbReader implements AutoCloseable {
     /// @throws RdbException if the value does not end within the bytes
     public long decompressedValueBytes() throws RdbException {
         long here = nextAddress;
-        decompressedSkippedBytes = 0;
+        skippedBytesUncompressed = 0;
         skipValue(readByte());
-        long bytes = nextAddress - here + decompressedSkippedBytes;
+        long bytes = nextAddress - here + skippedBytesUncompressed;
         nextAddress = here;
         return bytes;
     }
@@ -287,10 +287,10 @@ public final class RdbReader implements AutoCloseable {
     /// The decompressed size of the next string; 0 if it is not compressed. Does not change the position of the reader.
     public long decompressedStringBytes() throws RdbException {
         long here = nextAddress;
-        decompressedSkippedBytes = 0;
+        skippedBytesUncompressed = 0;
         skipString();
         nextAddress = here;
-        return decompressedSkippedBytes;
+        return skippedBytesUncompressed;
     }
 
     /// Reads the id of a [module's data][RdbModules], and returns its name.
@@ -318,13 +318,13 @@ public final class RdbReader implements AutoCloseable {
 
     /// Skips the items after the id of a module's data.
     void skipModuleData() throws RdbException {
-        for (long kind = readCount(); kind != RdbModules.END; kind = readCount()) {
+        for (long kind = readCount(); kind != RdbModules.OPCODE_END; kind = readCount()) {
             switch ((int) Math.min(kind, Integer.MAX_VALUE)) {
-                case RdbModules.SIGNED, RdbModules.UNSIGNED -> readLength();
-                case RdbModules.FLOAT -> skip(Float.BYTES);
-                case RdbModules.DOUBLE -> skip(Double.BYTES);
-                case RdbModules.STRING -> skipString();
-                default -> throw new RdbException(RdbModules.DAMAGED_MESSAGE);
+                case RdbModules.OPCODE_SIGNED, RdbModules.OPCODE_UNSIGNED -> readLength();
+                case RdbModules.OPCODE_FLOAT -> skip(Float.BYTES);
+                case RdbModules.OPCODE_DOUBLE -> skip(Double.BYTES);
+                case RdbModules.OPCODE_STRING -> skipString();
+                default -> throw new RdbException(RdbModules.CORRUPT_DATA_MESSAGE);
             }
         }
     }
@@ -346,7 +346,7 @@ public final class RdbReader implements AutoCloseable {
         long numbersEnd = numbers.address() + numbers.length();
         for (long each = numbers.address() + 8; each < numbersEnd; each += width) {
             long number = width == 2 ? Memory.getShort(each) : width == 4 ? Memory.getInt(each) : Memory.getLong(each);
-            sink.onSetMember(firstBuffer.of(number));
+            sink.onSetMember(firstBuffer.formatNumber(number));
         }
         return count > 0;
     }
@@ -433,7 +433,7 @@ public final class RdbReader implements AutoCloseable {
         if (text.length() > TEXT_BYTES_MAX) {
             throw new RdbException("a library of functions is longer than " + TEXT_BYTES_MAX + " bytes");
         }
-        if (text.length() > UNCHECKED_BYTES_MAX
+        if (text.length() > MEMORY_CHECK_THRESHOLD_BYTES
                 && !MeasuredHeap.hasRoom((long) HEAP_BYTES_PER_TEXT_BYTE * text.length())) {
             throw new RdbException("a library of functions is too long for the heap");
         }
@@ -443,13 +443,13 @@ public final class RdbReader implements AutoCloseable {
     public Slice readString(RdbString into) throws RdbException {
         long length = readLength();
         if (!isSpecialEncoding) {
-            requireStorable(length);
-            return into.of(consumeBytes(length), (int) length);
+            requireValidStringLength(length);
+            return into.wrap(consumeBytes(length), (int) length);
         }
         return switch ((int) length) {
-            case 0 -> into.of((byte) readByte());
-            case 1 -> into.of(Memory.getShort(consumeBytes(2)));
-            case 2 -> into.of(readIntLE());
+            case 0 -> into.formatNumber((byte) readByte());
+            case 1 -> into.formatNumber(Memory.getShort(consumeBytes(2)));
+            case 2 -> into.formatNumber(readIntLE());
             case 3 -> readCompressedString(into);
             default -> throw new RdbException("a string is encoded in an unknown way");
         };
@@ -466,7 +466,7 @@ public final class RdbReader implements AutoCloseable {
             case 0, 1, 2 -> consumeBytes(1L << length);
             case 3 -> {
                 long packed = readLength();
-                decompressedSkippedBytes += Math.clamp(readLength(), 0, Slice.VALUE_BYTES_MAX);
+                skippedBytesUncompressed += Math.clamp(readLength(), 0, Slice.VALUE_BYTES_MAX);
                 consumeBytes(packed);
             }
             default -> throw new RdbException("a string is encoded in an unknown way");
@@ -478,7 +478,7 @@ public final class RdbReader implements AutoCloseable {
         return nextAddress < endAddress && (Memory.getByte(nextAddress) & 0xff) >>> 6 != SPECIAL_ENCODING_TAG;
     }
 
-    private static void requireStorable(long length) throws RdbException {
+    private static void requireValidStringLength(long length) throws RdbException {
         if (length < 0 || length > Slice.VALUE_BYTES_MAX) {
             throw new RdbException("a string is longer than any value can be, or ends too early");
         }
@@ -487,12 +487,12 @@ public final class RdbReader implements AutoCloseable {
     private Slice readCompressedString(RdbString into) throws RdbException {
         long packed = readLength();
         long length = readLength();
-        requireStorable(length);
+        requireValidStringLength(length);
         long from = consumeBytes(packed);
-        if (length > packed * TRUSTED_RATIO_MAX && length != Lzf.decompressedLength(from, packed)) {
+        if (length > packed * TRUSTED_COMPRESSION_RATIO_MAX && length != Lzf.decompressedLength(from, packed)) {
             throw new RdbException("a compressed string is damaged");
         }
-        boolean fits = length <= UNCHECKED_BYTES_MAX || !MemoryCeiling.isAboveLimitWith(length);
+        boolean fits = length <= MEMORY_CHECK_THRESHOLD_BYTES || !MemoryCeiling.isAboveLimitWith(length);
         var room = fits ? into.reserve((int) length) : into.reserveInSwap((int) length);
         if (!Lzf.decompress(from, packed, room.address(), length)) {
             throw new RdbException("a compressed string is damaged");
@@ -507,7 +507,7 @@ public final class RdbReader implements AutoCloseable {
             case SCORE_NOT_A_NUMBER -> throw new RdbException("a score is not a number");
             case 254 -> Double.POSITIVE_INFINITY;
             case 255 -> Double.NEGATIVE_INFINITY;
-            default -> parseScore(secondBuffer.of(consumeBytes(length), length));
+            default -> parseScore(secondBuffer.wrap(consumeBytes(length), length));
         };
     }
 

@@ -10,12 +10,12 @@ import java.util.function.IntFunction;
 /// call only.
 public interface RdbSink {
     /// Ignores everything: used to find out whether a value can be read, and where it ends.
-    RdbSink IGNORING = new RdbSink() {
+    RdbSink NO_OP = new RdbSink() {
         @Override
         public void onString(Slice value) {}
 
         @Override
-        public void onField(Slice field, Slice value, long expiresAtMs) {}
+        public void onHashField(Slice field, Slice value, long expiresAtMs) {}
 
         @Override
         public void onSetMember(Slice member) {}
@@ -42,7 +42,7 @@ public interface RdbSink {
         public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {}
 
         @Override
-        public void module(RdbModuleValue value) {}
+        public void onModuleValue(RdbModuleValue value) {}
     };
 
     void onString(Slice value);
@@ -50,7 +50,7 @@ public interface RdbSink {
     /// A field of a hash.
     ///
     /// @param expiresAtMs [io.redpoll.node.store.Strings#NO_EXPIRY] if it does not expire
-    void onField(Slice field, Slice value, long expiresAtMs);
+    void onHashField(Slice field, Slice value, long expiresAtMs);
 
     void onSetMember(Slice member);
 
@@ -58,7 +58,7 @@ public interface RdbSink {
 
     void onSortedSetMember(Slice member, double score);
 
-    void module(RdbModuleValue value) throws RdbException;
+    void onModuleValue(RdbModuleValue value) throws RdbException;
 
     /// Begins a chunk of a stream. Its entries follow, if it has any. The names are valid until the next chunk.
     default void onStreamChunk(SharedNames sharedNames) {}

@@ -23,7 +23,7 @@ final class RdbStreamReader implements AutoCloseable {
 
     /// The maximum for both limits on producer ids (how many seconds and how many ids are kept). It is the number of
     /// seconds in a day.
-    private static final int PRODUCER_LIMIT_MAX = 86_400;
+    private static final int PRODUCER_SETTING_MAX = 86_400;
 
     /// The most ids for each producer that XCFGSET accepts.
     private static final int PRODUCER_IDS_MAX = 10_000;
@@ -36,7 +36,7 @@ final class RdbStreamReader implements AutoCloseable {
     private final Names groupNames = new Names();
     private final Names consumerNames = new Names();
     private final PackedEntries chunk = new PackedEntries();
-    private final Words entryWords = new Words();
+    private final Words fieldsAndValues = new Words();
     private final PendingTable pendingTable;
 
     private StreamId lastId = StreamId.MIN;
@@ -66,7 +66,7 @@ final class RdbStreamReader implements AutoCloseable {
             added = reader.readLength();
         }
         if (entryCount != length || lastId.isAfter(greatest)) {
-            throw damagedError();
+            throw corruptDataError();
         }
         // Redis writes and reads values that XSETID refuses, but replicas get a stream as commands.
         sink.onStreamMetadata(
@@ -82,10 +82,10 @@ final class RdbStreamReader implements AutoCloseable {
     /// Reads the idempotent producers. The counters follow the ids in the file, so the sink gets them in a second call
     /// at the end.
     private void readProducers() throws RdbException {
-        int seconds = readProducerLimit();
-        int idsMax = Math.min(readProducerLimit(), PRODUCER_IDS_MAX);
+        int seconds = readProducerSetting();
+        int idsMax = Math.min(readProducerSetting(), PRODUCER_IDS_MAX);
         sink.onProducerSettings(seconds, idsMax, 0, 0);
-        groupNames.begin();
+        groupNames.reset();
         for (long producers = reader.readCount(); producers > 0; producers--) {
             readProducer();
         }
@@ -103,17 +103,17 @@ final class RdbStreamReader implements AutoCloseable {
         for (long left = count; left > 0; left--) {
             var id = reader.readString(stringBuffer);
             if (name.isEmpty() || id.isEmpty()) {
-                throw damagedError();
+                throw corruptDataError();
             }
             sink.onProducerId(id, readLengthEncodedId());
         }
         sink.onProducerEnd();
     }
 
-    private int readProducerLimit() throws RdbException {
+    private int readProducerSetting() throws RdbException {
         long limit = reader.readLength();
-        if (limit < 1 || limit > PRODUCER_LIMIT_MAX) {
-            throw damagedError();
+        if (limit < 1 || limit > PRODUCER_SETTING_MAX) {
+            throw corruptDataError();
         }
         return (int) limit;
     }
@@ -172,21 +172,21 @@ final class RdbStreamReader implements AutoCloseable {
         chunk.nextNumber(stringBuffer);
         chunk.nextNumber(stringBuffer);
         int names = readFieldCount();
-        entryWords.names.open(chunk);
+        fieldsAndValues.names.open(chunk);
         for (int i = 0; i < names; i++) {
             chunk.next(stringBuffer);
         }
         if (chunk.nextNumber(stringBuffer) != 0) {
-            throw damagedError();
+            throw corruptDataError();
         }
-        sink.onStreamChunk(new SharedNames(index -> entryWords.names.at(index / 2), names));
+        sink.onStreamChunk(new SharedNames(index -> fieldsAndValues.names.at(index / 2), names));
         while (chunk.hasNext()) {
             long flags = chunk.nextNumber(stringBuffer);
             var id = new StreamId(
                     first.ms() + chunk.nextNumber(stringBuffer), first.seq() + chunk.nextNumber(stringBuffer));
             boolean isSame = (flags & FLAG_SAME_FIELDS) != 0;
             int pairs = isSame ? names : readFieldCount();
-            entryWords.open(chunk, isSame);
+            fieldsAndValues.open(chunk, isSame);
             for (int i = 0; i < (isSame ? pairs : 2 * pairs); i++) {
                 chunk.next(stringBuffer);
             }
@@ -201,18 +201,18 @@ final class RdbStreamReader implements AutoCloseable {
     private int readFieldCount() throws RdbException {
         long pairs = chunk.nextNumber(stringBuffer);
         if (pairs < 1 || pairs > Slice.VALUE_BYTES_MAX / 2) {
-            throw damagedError();
+            throw corruptDataError();
         }
         return (int) pairs;
     }
 
     private void emitEntry(StreamId id, int pairs) throws RdbException {
-        if (!id.isAfter(lastId) || !Streams.isStorable(entryWords, 0, pairs)) {
-            throw damagedError();
+        if (!id.isAfter(lastId) || !Streams.isStorable(fieldsAndValues, 0, pairs)) {
+            throw corruptDataError();
         }
         lastId = id;
         entryCount++;
-        sink.onStreamEntry(id, entryWords, pairs);
+        sink.onStreamEntry(id, fieldsAndValues, pairs);
     }
 
     /// Returns the names and values of an entry, alternating, by index. They are decoded again at each use, so this is
@@ -245,7 +245,7 @@ final class RdbStreamReader implements AutoCloseable {
         private Slice current = new Slice();
 
         void open(PackedEntries at) {
-            entries.open(at);
+            entries.openAtPositionOf(at);
         }
 
         Slice at(int index) {
@@ -269,24 +269,24 @@ final class RdbStreamReader implements AutoCloseable {
         long read = hasEntriesRead ? reader.readLength() : StreamGroup.ENTRIES_READ_UNKNOWN;
         sink.onConsumerGroup(
                 name, delivered, Math.max(read, StreamGroup.ENTRIES_READ_UNKNOWN)); // lower after an overflow
-        if (!pendingTable.readList()) {
-            throw damagedError();
+        if (!pendingTable.readPendingEntries()) {
+            throw corruptDataError();
         }
-        consumerNames.begin();
+        consumerNames.reset();
         for (long left = reader.readCount(); left > 0; left--) {
             var consumer = consumerNames.readNext(reader);
             long seenMs = reader.readLongLE();
             sink.onConsumer(consumer, seenMs, hasActiveTime(type) ? reader.readLongLE() : seenMs);
             for (long own = reader.readCount(); own > 0; own--) {
                 var id = pendingTable.readId();
-                if (!pendingTable.assignEntry(id)) {
-                    throw damagedError();
+                if (!pendingTable.tryAssignToConsumer(id)) {
+                    throw corruptDataError();
                 }
-                sink.onPendingEntry(id, pendingTable.deliveredMs(), pendingTable.deliveries());
+                sink.onPendingEntry(id, pendingTable.deliveredAtMs(), pendingTable.deliveryCount());
             }
         }
         if (!pendingTable.isAllAssigned()) {
-            throw damagedError();
+            throw corruptDataError();
         }
     }
 
@@ -296,7 +296,7 @@ final class RdbStreamReader implements AutoCloseable {
         private RdbString previousBuffer = new RdbString();
         private @Nullable Slice previousName;
 
-        void begin() {
+        void reset() {
             previousName = null;
         }
 
@@ -305,7 +305,7 @@ final class RdbStreamReader implements AutoCloseable {
             if (previousName != null
                     && Memory.compare(previousName.address(), previousName.length(), name.address(), name.length())
                             >= 0) {
-                throw damagedError();
+                throw corruptDataError();
             }
             previousName = name;
             var free = previousBuffer;
@@ -328,14 +328,14 @@ final class RdbStreamReader implements AutoCloseable {
 
     private static StreamId decodeId(Slice bytes) throws RdbException {
         if (bytes.length() != ID_BYTES) {
-            throw damagedError();
+            throw corruptDataError();
         }
         return new StreamId(
                 Long.reverseBytes(Memory.getLong(bytes.address())),
                 Long.reverseBytes(Memory.getLong(bytes.address() + 8)));
     }
 
-    private static RdbException damagedError() {
+    private static RdbException corruptDataError() {
         return new RdbException("a stream is damaged");
     }
 
@@ -343,8 +343,8 @@ final class RdbStreamReader implements AutoCloseable {
     public void close() {
         blockBuffer.close();
         stringBuffer.close();
-        entryWords.names.stringBuffer.close();
-        entryWords.values.stringBuffer.close();
+        fieldsAndValues.names.stringBuffer.close();
+        fieldsAndValues.values.stringBuffer.close();
         groupNames.close();
         consumerNames.close();
         pendingTable.close();

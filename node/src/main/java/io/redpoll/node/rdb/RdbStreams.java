@@ -43,14 +43,14 @@ final class RdbStreams {
         to.writeLength(stream.entriesAdded());
         to.writeLength(stream.groupCount());
         for (int i = 0; i < stream.groupCount(); i++) {
-            write(stream.group(i), knowsActivity, to);
+            writeConsumerGroup(stream.group(i), knowsActivity, to);
         }
         if (producers != null) {
-            write(producers, to);
+            writeProducers(producers, to);
         }
     }
 
-    private static void write(StreamProducers producers, RdbWriter to) {
+    private static void writeProducers(StreamProducers producers, RdbWriter to) {
         to.writeLength(producers.retentionSeconds());
         to.writeLength(producers.idsMax());
         to.writeLength(producers.count());
@@ -66,7 +66,7 @@ final class RdbStreams {
         to.writeLength(producers.duplicateCount());
     }
 
-    private static void write(StreamGroup group, boolean hasActiveTime, RdbWriter to) {
+    private static void writeConsumerGroup(StreamGroup group, boolean hasActiveTime, RdbWriter to) {
         to.writeString(group.name());
         writeLengthEncodedId(group.lastDeliveredId(), to);
         to.writeLength(group.entriesRead());

@@ -18,12 +18,12 @@ public final class RdbString implements AutoCloseable {
     private @Nullable ByteBuf decodeBuffer;
     private @Nullable Arena swapArena;
 
-    Slice of(long address, int length) {
+    Slice wrap(long address, int length) {
         return view.point(address, length);
     }
 
     /// Converts a number to text.
-    Slice of(long number) {
+    Slice formatNumber(long number) {
         long text = reserve(Numbers.LONG_LENGTH_MAX).address();
         return view.point(text, Numbers.write(text, number));
     }

@@ -71,7 +71,7 @@ public final class RdbType {
     static final int HASH_WITH_TTL_LISTPACK = 25;
 
     /// The newest version of the format whose core types we read.
-    public static final int VERSION_READ_MAX = 80;
+    public static final int READABLE_VERSION_MAX = 80;
 
     private RdbType() {}
 }

@@ -34,17 +34,17 @@ public final class RdbWriter implements AutoCloseable {
     private static final int INT_32_TAG = 0xc2;
     private static final int COMPRESSED_TAG = 0xc3;
 
-    /// Shorter strings are not compressed. Nor is a string if that saves fewer than [#SAVED_BYTES_MIN] bytes. Both
-    /// rules are those of Redis (rdb.c).
-    private static final int COMPRESS_BYTES_MIN = 21;
+    /// Shorter strings are not compressed. Nor is a string if that saves fewer than [#COMPRESSION_GAIN_BYTES_MIN]
+    /// bytes. Both rules are those of Redis (rdb.c).
+    private static final int COMPRESSION_THRESHOLD_BYTES = 21;
 
-    private static final int SAVED_BYTES_MIN = 4;
+    private static final int COMPRESSION_GAIN_BYTES_MIN = 4;
 
     /// The maximum size of a compressed string's header: a marker byte and two 32-bit lengths.
-    private static final int COMPRESSED_HEADER_MAX = 11;
+    private static final int COMPRESSED_HEADER_BYTES_MAX = 11;
 
     /// The maximum size of an encoded length.
-    private static final int LENGTH_BYTES_MAX = 9;
+    private static final int ENCODED_LENGTH_BYTES_MAX = 9;
 
     private static final int COMPRESSIBLE_RANGES_MAX = 1 << 20;
 
@@ -68,11 +68,11 @@ public final class RdbWriter implements AutoCloseable {
     private @Nullable Lzf compressor;
     private int[] compressibleRanges = new int[0];
     private int compressibleRangesLength;
-    private boolean tracksCompressible;
+    private boolean recordsCompressibleRanges;
     private Consumer<Piece> onSplit = piece -> {};
     private LongConsumer growthCheck = bytes -> {};
     private long stringBytesMax = Long.MAX_VALUE;
-    private int splitBytes = Integer.MAX_VALUE;
+    private int splitThresholdBytes = Integer.MAX_VALUE;
     private int initialBytes = INITIAL_BYTES;
     private @Nullable ByteBuf buffer;
     private long startAddress;
@@ -90,7 +90,7 @@ public final class RdbWriter implements AutoCloseable {
     ///
     /// @param nowMs the time of the snapshot. It is needed so that hash fields that have expired are not written as
     ///     fields without an expiry time.
-    public RdbWriter writes(RdbVersion newVersion, long nowMs) {
+    public RdbWriter withVersion(RdbVersion newVersion, long nowMs) {
         version = newVersion;
         this.nowMs = nowMs;
         return this;
@@ -113,7 +113,7 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Sets whether to record the positions of strings that may be compressed; off by default.
     public RdbWriter withCompressibleRanges(boolean on) {
-        tracksCompressible = on;
+        recordsCompressibleRanges = on;
         return this;
     }
 
@@ -123,7 +123,7 @@ public final class RdbWriter implements AutoCloseable {
     /// @param stringBytesMax a longer string is spread over several buffers, and is not marked for compression
     /// @param onSplit receives each full buffer
     public RdbWriter withSplitting(int bytes, long stringBytesMax, Consumer<Piece> onSplit) {
-        splitBytes = bytes;
+        splitThresholdBytes = bytes;
         this.stringBytesMax = stringBytesMax;
         this.onSplit = onSplit;
         return this;
@@ -165,7 +165,7 @@ public final class RdbWriter implements AutoCloseable {
 
     /// The checksum of everything that was written.
     public long checksum() {
-        return Crc64.of(0, startAddress, size());
+        return Crc64.update(0, startAddress, size());
     }
 
     /// The bytes that were written, which the caller must release; null if there are none.
@@ -198,8 +198,8 @@ public final class RdbWriter implements AutoCloseable {
 
     /// Writes the header of a file.
     public void writeHeader() {
-        int digits = HEADER_BYTES - version.magic().length();
-        var text = String.format(Locale.ROOT, "%s%0" + digits + "d", version.magic(), version.number());
+        int digits = HEADER_BYTES - version.magicString().length();
+        var text = String.format(Locale.ROOT, "%s%0" + digits + "d", version.magicString(), version.number());
         ensureWritable(HEADER_BYTES);
         Memory.copy(text.getBytes(StandardCharsets.US_ASCII), 0, nextAddress, HEADER_BYTES);
         nextAddress += HEADER_BYTES;
@@ -278,16 +278,19 @@ public final class RdbWriter implements AutoCloseable {
     void writeBlob(Slice value) {
         if (value.length() > stringBytesMax) {
             writeLength(value.length());
-            for (long done = 0; done < value.length(); done += splitBytes) {
-                writeRaw(value.address() + done, (int) Math.min(splitBytes, value.length() - done));
+            for (long done = 0; done < value.length(); done += splitThresholdBytes) {
+                writeRaw(value.address() + done, (int) Math.min(splitThresholdBytes, value.length() - done));
             }
             return;
         }
-        if (compressor != null && value.length() >= COMPRESS_BYTES_MIN && tryWriteCompressed(compressor, value)) {
+        if (compressor != null
+                && value.length() >= COMPRESSION_THRESHOLD_BYTES
+                && tryWriteCompressed(compressor, value)) {
             return;
         }
-        if (tracksCompressible && value.length() >= COMPRESS_BYTES_MIN) {
-            ensureWritable(LENGTH_BYTES_MAX + (long) value.length()); // all of it in the buffer in which it is marked
+        if (recordsCompressibleRanges && value.length() >= COMPRESSION_THRESHOLD_BYTES) {
+            ensureWritable(
+                    ENCODED_LENGTH_BYTES_MAX + (long) value.length()); // all of it in the buffer in which it is marked
             addCompressibleRange(value.length());
         }
         writePlainString(value);
@@ -298,7 +301,7 @@ public final class RdbWriter implements AutoCloseable {
         var string = new Slice();
         int done = 0;
         for (int i = 0; i < ranges.length; i += 2) {
-            int content = ranges[i] + lengthBytes(ranges[i + 1]);
+            int content = ranges[i] + encodedLengthBytes(ranges[i + 1]);
             writeRaw(from + done, ranges[i] - done);
             writeBlob(string.point(from + content, ranges[i + 1]));
             done = content + ranges[i + 1];
@@ -306,7 +309,7 @@ public final class RdbWriter implements AutoCloseable {
         writeRaw(from + done, count - done);
     }
 
-    private static int lengthBytes(int value) {
+    private static int encodedLengthBytes(int value) {
         return value < 64 ? 1 : value < 16384 ? 2 : 5;
     }
 
@@ -331,17 +334,17 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     private boolean tryWriteCompressed(Lzf lzf, Slice value) {
-        int room = value.length() - SAVED_BYTES_MIN;
-        ensureWritable(COMPRESSED_HEADER_MAX + (long) room);
+        int room = value.length() - COMPRESSION_GAIN_BYTES_MIN;
+        ensureWritable(COMPRESSED_HEADER_BYTES_MAX + (long) room);
         int start = size();
-        int packed = lzf.compress(value.address(), value.length(), nextAddress + COMPRESSED_HEADER_MAX, room);
+        int packed = lzf.compress(value.address(), value.length(), nextAddress + COMPRESSED_HEADER_BYTES_MAX, room);
         if (packed == 0) {
             return false;
         }
         writeByte(COMPRESSED_TAG);
         writeLength(packed);
         writeLength(value.length());
-        Memory.move(startAddress + start + COMPRESSED_HEADER_MAX, nextAddress, packed);
+        Memory.move(startAddress + start + COMPRESSED_HEADER_BYTES_MAX, nextAddress, packed);
         nextAddress += packed;
         return true;
     }
@@ -394,7 +397,7 @@ public final class RdbWriter implements AutoCloseable {
                 }
             }
             case Type.STREAM -> RdbStreams.write(value.stream(), this);
-            default -> RdbModules.write(Objects.requireNonNull(value.moduleType()), value.moduleRoot(), this);
+            default -> RdbModules.writeValue(Objects.requireNonNull(value.moduleType()), value.moduleRoot(), this);
         }
     }
 
@@ -471,7 +474,7 @@ public final class RdbWriter implements AutoCloseable {
     }
 
     private void grow(long more) {
-        if (size() >= splitBytes) {
+        if (size() >= splitThresholdBytes) {
             var piece = takePiece();
             if (piece != null) {
                 onSplit.accept(piece);
@@ -487,7 +490,7 @@ public final class RdbWriter implements AutoCloseable {
         startAddress = held.memoryAddress();
         nextAddress = startAddress + size;
         limitAddress = startAddress
-                + Math.min(held.capacity(), Math.max(splitBytes, size + more)); // the next piece begins there
+                + Math.min(held.capacity(), Math.max(splitThresholdBytes, size + more)); // the next piece begins there
     }
 
     @Override

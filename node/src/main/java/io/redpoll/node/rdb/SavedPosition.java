@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 /// node's id/shard's id   position   epoch:position:coordinator …
 /// ```
 ///
-/// @param owner the node that wrote the file, and its shard then; the position is meaningless for any other
+/// @param nodeAndShardId the node that wrote the file, and its shard then; the position is meaningless for any other
 /// @param epochs the epochs of the journal up to the offset
-public record SavedPosition(String owner, long offset, EpochTable epochs) {
+public record SavedPosition(String nodeAndShardId, long offset, EpochTable epochs) {
     public static final String AUX_FIELD_NAME = "redpoll-position";
 
     private static final String LOSSY_SUFFIX = "/lossy";
@@ -26,16 +26,18 @@ public record SavedPosition(String owner, long offset, EpochTable epochs) {
     /// This position for a file in a format that may lack a part of the data. It shows the age of the file, but has
     /// another owner, so that no journal continues from it.
     public SavedPosition asLossy() {
-        return owner.endsWith(LOSSY_SUFFIX) ? this : new SavedPosition(owner + LOSSY_SUFFIX, offset, epochs);
+        return nodeAndShardId.endsWith(LOSSY_SUFFIX)
+                ? this
+                : new SavedPosition(nodeAndShardId + LOSSY_SUFFIX, offset, epochs);
     }
 
     /// Whether this owner has written the file, lossy or not.
     public boolean isWrittenBy(String nodeAndShard) {
-        return owner.equals(nodeAndShard) || owner.equals(nodeAndShard + LOSSY_SUFFIX);
+        return nodeAndShardId.equals(nodeAndShard) || nodeAndShardId.equals(nodeAndShard + LOSSY_SUFFIX);
     }
 
-    public String text() {
-        var text = new StringBuilder(owner + " " + offset);
+    public String toAuxValue() {
+        var text = new StringBuilder(nodeAndShardId + " " + offset);
         for (var start : epochs.starts()) {
             text.append(' ')
                     .append(start.epoch())

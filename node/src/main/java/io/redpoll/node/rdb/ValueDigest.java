@@ -53,12 +53,12 @@ final class ValueDigest implements RdbSink {
     }
 
     @Override
-    public void onField(Slice field, Slice value, long expiresAtMs) {
+    public void onHashField(Slice field, Slice value, long expiresAtMs) {
         digest += mix(mix(mix(5, field.hash()), value.hash()), expiresAtMs);
     }
 
     @Override
-    public void module(RdbModuleValue value) throws RdbException {
+    public void onModuleValue(RdbModuleValue value) throws RdbException {
         digest = mix(9, RdbModules.typeId(value.type()));
         value.writeTo(new ModuleOutput() {
             @Override

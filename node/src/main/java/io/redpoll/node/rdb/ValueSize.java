@@ -18,13 +18,13 @@ public final class ValueSize implements RdbSink {
     private static final int SCORE_BYTES = 40;
 
     /// A chunk of a list or stream, without its elements.
-    private static final int CHUNK_BYTES = 64;
+    private static final int CHUNK_OVERHEAD_BYTES = 64;
 
     /// A group, a consumer, a pending entry or a producer's id, with its entries in lists and trees.
-    private static final int STREAM_BLOCK_BYTES = 128;
+    private static final int STREAM_OBJECT_OVERHEAD_BYTES = 128;
 
     /// The flags and the counters of an entry in a stream, and an id that is far from the first of its chunk.
-    private static final int ENTRY_OVERHEAD_BYTES = 28;
+    private static final int STREAM_ENTRY_OVERHEAD_BYTES = 28;
 
     private final int listElementBytes;
     private final long streamEntryBytes;
@@ -33,19 +33,19 @@ public final class ValueSize implements RdbSink {
     /// The blocks of a collection, each of which the allocator rounds up by at most an eighth.
     private long collectionBytes;
 
-    private int entryWordsMax;
+    private int streamEntryStringsMax;
     private long elementBytesMax;
 
     /// The length of the name of the current group or producer.
     private long groupOrProducerNameBytes;
 
     public ValueSize(EncodingConfig limits) {
-        listElementBytes = LISTPACK_OVERHEAD_BYTES + CHUNK_BYTES / limits.listNodeEntriesMax();
-        long byCount = limits.streamNodeEntriesMax() == 0 ? 0 : CHUNK_BYTES / limits.streamNodeEntriesMax();
+        listElementBytes = LISTPACK_OVERHEAD_BYTES + CHUNK_OVERHEAD_BYTES / limits.listNodeEntriesMax();
+        long byCount = limits.streamNodeEntriesMax() == 0 ? 0 : CHUNK_OVERHEAD_BYTES / limits.streamNodeEntriesMax();
         long bySize = limits.streamNodeBytesMax() == 0
                 ? 0
-                : CHUNK_BYTES / Math.ceilDiv(limits.streamNodeBytesMax(), CHUNK_BYTES);
-        streamEntryBytes = ENTRY_OVERHEAD_BYTES + Math.max(byCount, bySize);
+                : CHUNK_OVERHEAD_BYTES / Math.ceilDiv(limits.streamNodeBytesMax(), CHUNK_OVERHEAD_BYTES);
+        streamEntryBytes = STREAM_ENTRY_OVERHEAD_BYTES + Math.max(byCount, bySize);
     }
 
     public long estimatedBytes() {
@@ -53,8 +53,8 @@ public final class ValueSize implements RdbSink {
     }
 
     /// The most names and values in one entry of a stream.
-    public int entryWordsMax() {
-        return entryWordsMax;
+    public int streamEntryStringsMax() {
+        return streamEntryStringsMax;
     }
 
     /// The most bytes of several strings that one command must carry together, such as a field and its value.
@@ -62,7 +62,7 @@ public final class ValueSize implements RdbSink {
         return elementBytesMax;
     }
 
-    private void noteElement(long elementBytes) {
+    private void recordElementSize(long elementBytes) {
         elementBytesMax = Math.max(elementBytesMax, elementBytes);
     }
 
@@ -72,9 +72,9 @@ public final class ValueSize implements RdbSink {
     }
 
     @Override
-    public void onField(Slice field, Slice value, long expiresAtMs) {
+    public void onHashField(Slice field, Slice value, long expiresAtMs) {
         onSetMember(field);
-        noteElement((long) field.length() + value.length());
+        recordElementSize((long) field.length() + value.length());
         collectionBytes += value.length() + (expiresAtMs == Strings.NO_EXPIRY ? 0 : Long.BYTES);
     }
 
@@ -94,19 +94,19 @@ public final class ValueSize implements RdbSink {
     }
 
     @Override
-    public void module(RdbModuleValue value) {
+    public void onModuleValue(RdbModuleValue value) {
         collectionBytes += value.memoryBytes();
     }
 
     /// Counts shared names for each entry, because the store makes its own chunks, and may not share them.
     @Override
     public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
-        entryWordsMax = Math.max(entryWordsMax, 2 * pairs);
+        streamEntryStringsMax = Math.max(streamEntryStringsMax, 2 * pairs);
         long wordBytes = 0;
         for (int i = 0; i < 2 * pairs; i++) {
             wordBytes += LISTPACK_OVERHEAD_BYTES + words.apply(i).length();
         }
-        noteElement(wordBytes);
+        recordElementSize(wordBytes);
         collectionBytes += streamEntryBytes + wordBytes;
     }
 
@@ -121,24 +121,24 @@ public final class ValueSize implements RdbSink {
 
     @Override
     public void onProducerId(Slice id, StreamId entry) {
-        noteElement(groupOrProducerNameBytes + id.length());
-        collectionBytes += 2L * STREAM_BLOCK_BYTES + id.length();
+        recordElementSize(groupOrProducerNameBytes + id.length());
+        collectionBytes += 2L * STREAM_OBJECT_OVERHEAD_BYTES + id.length();
     }
 
     @Override
     public void onConsumerGroup(Slice name, StreamId delivered, long read) {
         groupOrProducerNameBytes = name.length();
-        collectionBytes += STREAM_BLOCK_BYTES + name.length();
+        collectionBytes += STREAM_OBJECT_OVERHEAD_BYTES + name.length();
     }
 
     @Override
     public void onConsumer(Slice name, long seenMs, long activeMs) {
-        noteElement(groupOrProducerNameBytes + name.length());
-        collectionBytes += STREAM_BLOCK_BYTES + name.length();
+        recordElementSize(groupOrProducerNameBytes + name.length());
+        collectionBytes += STREAM_OBJECT_OVERHEAD_BYTES + name.length();
     }
 
     @Override
     public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
-        collectionBytes += STREAM_BLOCK_BYTES;
+        collectionBytes += STREAM_OBJECT_OVERHEAD_BYTES;
     }
 }

@@ -34,7 +34,7 @@ final class ElementCommandWriter {
             case Type.STREAM -> StreamCommandWriter.write(key, value.stream(), out, betweenCommands);
             default ->
                 Objects.requireNonNull(value.moduleType())
-                        .rebuild(value.moduleRoot(), new ModuleCommandWriter(key, out, betweenCommands));
+                        .writeRebuildCommands(value.moduleRoot(), new ModuleCommandWriter(key, out, betweenCommands));
         }
     }
 

@@ -19,7 +19,7 @@ final class ModuleCommandWriter implements CommandOutput {
     }
 
     @Override
-    public void command(String name, int arguments) {
+    public void beginCommand(String name, int arguments) {
         if (!isFirstCommand) {
             betweenCommands.run();
         }

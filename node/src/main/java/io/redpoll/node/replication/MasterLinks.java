@@ -105,7 +105,7 @@ final class MasterLinks implements AutoCloseable {
         var settings = new FeedReceiver.Settings(
                 ownAddress.host(),
                 ownAddress.port(),
-                config.get().priority() == 0,
+                config.get().replicaPriority() == 0,
                 Math.clamp(timeoutMs, IDLE_TIMEOUT_MS_MIN, IDLE_TIMEOUT_MS_MAX),
                 timeoutMs);
         var replicaData = appliers.forGrpc(dataLossPolicy, publication -> onPublication.accept(publication));

@@ -76,9 +76,9 @@ final class ReplicationSection implements InfoSection {
         } else {
             writeLink(link, to);
         }
-        to.line("slave_priority", config.priority());
+        to.line("slave_priority", config.replicaPriority());
         to.line("slave_read_only", 1);
-        to.line("replica_announced", config.isAnnounced());
+        to.line("replica_announced", config.isReplicaAnnounced());
     }
 
     private void writeLink(MasterLink link, InfoLines to) {
@@ -103,11 +103,11 @@ final class ReplicationSection implements InfoSection {
         var replicas = connectedReplicas.all();
         var config = replicationConfig.get();
         to.line("connected_slaves", replicas.size());
-        if (config.replicasToWriteMin() > 0 && config.lagSecondsMax() > 0) {
+        if (config.replicasToWriteMin() > 0 && config.replicaLagSecondsMax() > 0) {
             to.line(
                     "min_slaves_good_slaves",
                     connectedReplicas.countInSync(
-                            config.lagSecondsMax(), data.monotonicClock().nowNs()));
+                            config.replicaLagSecondsMax(), data.monotonicClock().nowNs()));
         }
         int number = 0;
         for (var replica : replicas) {
@@ -133,10 +133,10 @@ final class ReplicationSection implements InfoSection {
         to.line("master_replid2", EMPTY_REPLICATION_ID);
         to.line("master_repl_offset", end);
         to.line("second_repl_offset", -1);
-        to.line("repl_backlog_active", journal.isActive());
+        to.line("repl_backlog_active", journal.isRecording());
         to.line("repl_backlog_size", journalConfig.get().backlogBytes());
-        to.line("repl_backlog_first_byte_offset", journal.isActive() ? from : 0);
-        to.line("repl_backlog_histlen", journal.isActive() ? end - from : 0);
+        to.line("repl_backlog_first_byte_offset", journal.isRecording() ? from : 0);
+        to.line("repl_backlog_histlen", journal.isRecording() ? end - from : 0);
         to.line("epoch", journal.epochs().epoch());
         to.line("durable_offset", journal.file().durable());
         to.line("cut_off", data.state().is(ServingState.LEASE_EXPIRED));

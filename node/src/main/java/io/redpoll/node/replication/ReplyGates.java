@@ -87,7 +87,7 @@ final class ReplyGates implements AcknowledgementListener {
         var file = data.journal().file();
         return strictGate.areWritesSafeUpTo(position)
                 && (replicas.isEmpty()
-                        ? !file.hasFile() || position <= file.written()
+                        ? !file.hasFile() || position <= file.writtenPosition()
                         : connectedReplicas.hasAnyCandidateReceived(
                                 position, replicas, strictAgreement.configuredReplicaCount() > 0));
     }

@@ -104,8 +104,8 @@ final class ServingChecks {
     private void checkMinReplicas() {
         var settings = config.get();
         boolean areFew = settings.replicasToWriteMin() > 0
-                && settings.lagSecondsMax() > 0
-                && replicas.countInSync(settings.lagSecondsMax(), nowNs()) < settings.replicasToWriteMin();
+                && settings.replicaLagSecondsMax() > 0
+                && replicas.countInSync(settings.replicaLagSecondsMax(), nowNs()) < settings.replicasToWriteMin();
         setRestriction(ServingState.TOO_FEW_REPLICAS, role.isMaster() && (areFew || lacksReplicasWithFreeDisk()));
     }
 
@@ -154,7 +154,7 @@ final class ServingChecks {
     /// Number of replicas that have all data and have answered recently.
     int replicasInSync() {
         var settings = config.get();
-        int seconds = settings.lagSecondsMax() > 0 ? settings.lagSecondsMax() : DEFAULT_LAG_SECONDS_MAX;
+        int seconds = settings.replicaLagSecondsMax() > 0 ? settings.replicaLagSecondsMax() : DEFAULT_LAG_SECONDS_MAX;
         return replicas.countInSync(seconds, nowNs());
     }
 

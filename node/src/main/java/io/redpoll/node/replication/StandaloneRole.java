@@ -128,7 +128,7 @@ final class StandaloneRole {
             return;
         }
         boolean isOld = endsInAnotherEpoch(role.masterEpoch(), loaded)
-                || (loaded != null && loaded.isOutdated())
+                || (loaded != null && loaded.mayLackRecentWrites())
                 || (hasSentinels() && beginsWithRdbFile(loaded));
         if (isOld) {
             effects.setCaughtUp(false);

@@ -29,7 +29,8 @@ record StartFiles(
         boolean isIntact = loaded != null
                 && !data.recovery().missingWrites().hasSkippedInLoad()
                 && EpochTables.isCompleteShardData(loaded, identity.shardId());
-        boolean areComplete = loaded != null && isIntact && !loaded.isOutdated() && !strict.usesMemoryDurability();
+        boolean areComplete =
+                loaded != null && isIntact && !loaded.mayLackRecentWrites() && !strict.usesMemoryDurability();
         Position end;
         if (loaded == null || (loaded.isEdited() && loaded.lastEpoch() == 0)) {
             end = endOfRdbFile(data, identity);

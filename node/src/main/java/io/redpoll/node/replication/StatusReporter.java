@@ -78,7 +78,7 @@ final class StatusReporter {
         return StatusReply.newBuilder()
                 .setReplicaPriority(effectivePriority())
                 .setStrict(agreement.configuredReplicaCount() > 0)
-                .setUnannounced(!directives.isAnnounced())
+                .setUnannounced(!directives.isReplicaAnnounced())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
                 .setRole(isMaster ? Role.MASTER : Role.REPLICA)
@@ -98,7 +98,7 @@ final class StatusReporter {
                 .setStrictWaiting(isMaster && !agreement.isReached())
                 .setVotersVersion(agreement.votersVersion())
                 .setLeaseMs(replyGates.writeLease().durationMs())
-                .setValidityFactor(directives.validityFactor())
+                .setValidityFactor(directives.replicaValidityFactor())
                 .setMissedMaster(!servingChecks.wasEverUpToDate()
                         && !currentRole.hasAllData()
                         && (link == null || !link.hasMasterData()));
@@ -112,7 +112,7 @@ final class StatusReporter {
 
     /// `replica-priority` as the sentinels see it: a node with a full disk is their last choice.
     int effectivePriority() {
-        int configured = config.get().priority();
+        int configured = config.get().replicaPriority();
         return configured != 0 && data.state().is(ServingState.DISK_FULL) ? Integer.MAX_VALUE : configured;
     }
 }

@@ -193,7 +193,7 @@ public final class ConnectionCommands implements Family {
         var zone = helloInfo.availabilityZone();
         reply.map(6 + (role == null ? 0 : 1) + (zone.isEmpty() ? 0 : 1));
         reply.bulk("server");
-        reply.bulk(helloInfo.dialect().server());
+        reply.bulk(helloInfo.dialect().serverName());
         reply.bulk("version");
         reply.bulk(helloInfo.dialect().version());
         reply.bulk("proto");

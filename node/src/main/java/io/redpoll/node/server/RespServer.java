@@ -106,10 +106,10 @@ public final class RespServer implements AutoCloseable {
     ///
     /// @throws IOException if an address cannot be bound, unless a leading hyphen marks it as optional
     public void listen(ServerConfig config) throws IOException {
-        listen(config.bind(), config.port(), config.tlsPort(), config.tcpBacklog());
+        listen(config.bindAddresses(), config.port(), config.tlsPort(), config.tcpBacklog());
         if (!config.unixSocket().isEmpty()) {
             listeners.listenUnix(
-                    config.unixSocket(), config.unixSocketMode(), config.unixSocketGroup(), config.tcpBacklog());
+                    config.unixSocket(), config.unixSocketPermissions(), config.unixSocketGroup(), config.tcpBacklog());
         }
         if (!isListening()) {
             throw new IOException("Configured to not listen anywhere, exiting.");
@@ -164,7 +164,7 @@ public final class RespServer implements AutoCloseable {
         }
         var first = ports.pollFirstEntry();
         var before = first.getKey().binding();
-        first.getKey().move(new Listeners.Binding(config.bind(), first.getValue()), config.tcpBacklog());
+        first.getKey().move(new Listeners.Binding(config.bindAddresses(), first.getValue()), config.tcpBacklog());
         try {
             move(ports, config);
         } catch (ConfigException e) {
@@ -189,8 +189,8 @@ public final class RespServer implements AutoCloseable {
 
     private static List<Listeners.Binding> bindingsOf(ServerConfig config) {
         return List.of(
-                new Listeners.Binding(config.bind(), config.port()),
-                new Listeners.Binding(config.bind(), config.tlsPort()));
+                new Listeners.Binding(config.bindAddresses(), config.port()),
+                new Listeners.Binding(config.bindAddresses(), config.tlsPort()));
     }
 
     /// Whether clients can connect by TCP, TLS or the Unix socket.

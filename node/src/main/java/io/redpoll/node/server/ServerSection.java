@@ -57,7 +57,7 @@ public final class ServerSection implements InfoSection {
         var dialect = helloInfo.dialect();
         to.line("redis_version", dialect.redisVersion());
         if (dialect == Dialect.VALKEY) {
-            to.line("server_name", dialect.server()).line("valkey_version", dialect.version());
+            to.line("server_name", dialect.serverName()).line("valkey_version", dialect.version());
         } else {
             to.line("server_name", "redpoll");
         }

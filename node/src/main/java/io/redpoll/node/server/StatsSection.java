@@ -78,7 +78,7 @@ public final class StatsSection implements InfoSection {
     /// Samples the counters for the fields that show rates per second. Called periodically.
     public void sampleRates() {
         long nowNs = System.nanoTime();
-        commandRate.addSample(nowNs, counters.sumOverLoops(loop -> loop.commandsRun));
+        commandRate.addSample(nowNs, counters.sumOverLoops(loop -> loop.processedCommands));
         inputByteRate.addSample(nowNs, sessions.bytesReceived());
         outputByteRate.addSample(nowNs, sessions.bytesSent());
         socketReadRate.addSample(nowNs, sessions.socketReadCount());
@@ -96,7 +96,7 @@ public final class StatsSection implements InfoSection {
         var synchronizations = new Synchronizations(
                 now.full() - before.full(), now.partial() - before.partial(), now.refused() - before.refused());
         to.line("total_connections_received", sessions.acceptedCount())
-                .line("total_commands_processed", counters.sumOverLoops(loop -> loop.commandsRun))
+                .line("total_commands_processed", counters.sumOverLoops(loop -> loop.processedCommands))
                 .line("instantaneous_ops_per_sec", commandRate.perSecond())
                 .line("total_net_input_bytes", sessions.bytesReceived())
                 .line("total_net_output_bytes", sessions.bytesSent())
@@ -114,7 +114,7 @@ public final class StatsSection implements InfoSection {
                 .line("expired_subkeys", counters.expiredSubkeys.sum())
                 .line("expired_stale_perc", 0, 2)
                 .line("expired_time_cap_reached_count", 0)
-                .line("expire_cycle_cpu_milliseconds", counters.expiringNs.sum() / 1_000_000)
+                .line("expire_cycle_cpu_milliseconds", counters.expiryDurationNs.sum() / 1_000_000)
                 .line("evicted_keys", counters.evictedKeys.sum())
                 .line("evicted_clients", sessions.budget().evictionCount())
                 .line("evicted_scripts", counters.evictedScripts.sum())
@@ -139,7 +139,7 @@ public final class StatsSection implements InfoSection {
                 .line("active_defrag_key_misses", defrag.keysStayed())
                 .line("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))
                 .line("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.roundNs()));
-        long commandUs = counters.sumOverLoops(loop -> loop.commandCounters.totalUs());
+        long commandUs = counters.sumOverLoops(loop -> loop.commandCounters.totalDurationUs());
         to.line("eventloop_cycles", sessions.socketReadCount())
                 .line("eventloop_duration_sum", commandUs)
                 .line("eventloop_duration_cmd_sum", commandUs)

@@ -87,7 +87,7 @@ public final class UserAccounts implements AutoCloseable {
     /// Stores the current users in the configuration for CONFIG REWRITE, unless they are kept in `aclfile`.
     private void storeUsersInConfig() {
         if (aclFile == null) {
-            AclConfig.recordUsers(config, users.configLines());
+            AclConfig.storeUsersForRewrite(config, users.configLines());
         }
     }
 

@@ -152,7 +152,7 @@ public final class Feed implements Quorum.Member {
     /// @return the position from which it continues; negative if it needs a snapshot
     public long tryPartialSync() {
         long common = EpochTables.commonOffset(journal.epochs(), journal.end(), hello);
-        reader = journal.isActive() && common >= Math.max(0, node.oldestResumablePosition())
+        reader = journal.isRecording() && common >= Math.max(0, node.oldestResumablePosition())
                 ? journal.openReader(common)
                 : null;
         if (reader == null) {
@@ -169,7 +169,7 @@ public final class Feed implements Quorum.Member {
 
     /// Notes the position of a snapshot. Called at the moment of the snapshot, while nothing is appended.
     public void markSnapshotPosition() {
-        journal.activate();
+        journal.startRecording();
         reader = journal.openReader(journal.end());
     }
 
@@ -184,7 +184,7 @@ public final class Feed implements Quorum.Member {
         }
         long start = marked.endPosition();
         long common = EpochTables.commonOffset(journal.epochs(), start, hello);
-        send(welcomeMessage(journal.epochs().before(start))
+        send(welcomeMessage(journal.epochs().truncatedAt(start))
                 .setCommonOffset(Math.max(0, common))
                 .setFull(true)
                 .setStartOffset(start));
@@ -308,7 +308,7 @@ public final class Feed implements Quorum.Member {
         if (endReason != null) {
             return true;
         }
-        if (reader != null && reader.isLost()) {
+        if (reader != null && reader.hasLostPosition()) {
             disconnect("the replica is too far behind");
         } else if (current != null && !current.equals(term.upstream())) {
             // Disconnect, so that the replica learns the address of its new master. As in Redis, it resumes from

@@ -548,7 +548,7 @@ public final class FeedReceiver {
         retryDelayMs = RETRY_MS_MIN;
         fullSyncRetryDelayMs = REFUSAL_RETRY_MS;
         node.onLinkUp();
-        journal.activate();
+        journal.startRecording();
         acknowledge();
     }
 

@@ -29,7 +29,7 @@ public final class JournalGate implements ReplyGate {
             repliesAwaitingFsync.releaseSafeReplies();
             releaseRepliesWithDiskSpace();
         });
-        journal.file().setReservedEndListener(this::releaseRepliesWithDiskSpace);
+        journal.file().setReservedPositionListener(this::releaseRepliesWithDiskSpace);
     }
 
     private void releaseRepliesWithDiskSpace() {
@@ -47,7 +47,7 @@ public final class JournalGate implements ReplyGate {
     }
 
     private boolean isDiskSpaceReserved(long position) {
-        return position <= journal.file().reservedEnd() || position > journal.end();
+        return position <= journal.file().diskReservedPosition() || position > journal.end();
     }
 
     /// The condition for a reply that is made now; null if it can be sent at once.

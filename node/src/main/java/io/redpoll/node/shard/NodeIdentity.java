@@ -75,13 +75,13 @@ public final class NodeIdentity {
         }
         save(
                 state.shardId().isEmpty()
-                        ? state.withShard(shard)
-                        : state.withShard(shard).withPromise(0, ""));
+                        ? state.withShardId(shard)
+                        : state.withShardId(shard).withPromise(0, ""));
     }
 
     /// Removes the node from its shard, so that it is like a new node.
     public synchronized void leaveShard() throws IOException {
-        save(state.withShard("").withPromise(0, ""));
+        save(state.withShardId("").withPromise(0, ""));
     }
 
     /// The shard that this node last left, replacing its data, because an operator named a master of another shard;
@@ -92,7 +92,7 @@ public final class NodeIdentity {
 
     /// Joins the shard and the epoch of a master that an operator has named. Earlier promises do not count.
     public synchronized void adoptShardAndEpoch(String shard, long epoch, String coordinator) throws IOException {
-        var adopted = state.withShard(shard).withPromise(epoch, coordinator);
+        var adopted = state.withShardId(shard).withPromise(epoch, coordinator);
         if (!state.shardId().equals(shard)) {
             replacedShardId = state.shardId();
             if (!replacedShardId.isEmpty() && formerShards.size() < FORMER_SHARDS_MAX) {

@@ -329,7 +329,7 @@ public final class ShardRole {
         identity.forgetFormerShards();
         effects.beforeEpochBegins(epoch);
         // No other thread writes, because the restriction is still set.
-        effects.runBetweenSnapshots(() -> journal.begin(epoch, coordinator));
+        effects.runBetweenSnapshots(() -> journal.beginEpoch(epoch, coordinator));
         effects.onEpochBegun();
         masterState.setEpoch(epoch);
         effects.setCaughtUp(true);

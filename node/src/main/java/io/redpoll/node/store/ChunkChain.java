@@ -174,7 +174,7 @@ final class ChunkChain {
     /// Removes unneeded room from a chunk. Returns the chunk, or a smaller one that replaces it.
     private long shrinkToFit(long chunk) {
         int used = ListChunk.usedBytes(chunk);
-        return SizeClass.of(used) < SizeClass.of(ListChunk.blockBytes(chunk))
+        return SizeClass.forBytes(used) < SizeClass.forBytes(ListChunk.blockBytes(chunk))
                 ? resize(chunk, blockBytes(used), false)
                 : chunk;
     }
@@ -400,7 +400,7 @@ final class ChunkChain {
             chunk = ListChunk.next(chunk);
         }
         for (int i = 0; i < count && chunk != 0; i++) {
-            long moved = mover.move(chunk, ListChunk.blockBytes(chunk));
+            long moved = mover.moveIfNeeded(chunk, ListChunk.blockBytes(chunk));
             relinkNeighbours(ListChunk.previous(moved), ListChunk.next(moved), moved, moved);
             chunk = ListChunk.next(moved);
         }

@@ -111,7 +111,7 @@ final class DefragWalk {
 
     private void moveKey(long cell) {
         long record = Segment.record(Memory.getLong(cell));
-        long moved = blockMover.move(record, KeyRecord.allocatedBytes(record));
+        long moved = blockMover.moveIfNeeded(record, KeyRecord.allocatedBytes(record));
         if (moved == record) {
             keysStayed++;
         } else {

@@ -130,7 +130,7 @@ public final class Defragmenter implements AutoCloseable {
         wasteLeftBytes = Math.min(wasteLeftBytes, slab.wastedBytes());
         keyspace.evictionLimit().accountForWaste(wasteLeftBytes);
         boolean hasMoreWaste =
-                slab.wastedBytes() - wasteLeftBytes >= config.defrag().ignoreBytes();
+                slab.wastedBytes() - wasteLeftBytes >= config.defrag().wastedBytesMin();
         if (isSleeping
                 && (hasMoreWaste || MemoryCeiling.PROCESS.isNearCeiling() || System.nanoTime() - sleepsUntilNs >= 0)
                 && isDue()) {
@@ -224,7 +224,7 @@ public final class Defragmenter implements AutoCloseable {
                 isSleeping = true;
                 LockSupport.park(this);
                 isSleeping = false;
-                boolean isForced = isPurgeRequested && config.defrag().isActive();
+                boolean isForced = isPurgeRequested && config.defrag().isEnabled();
                 if (isPurgeRequested || MemoryCeiling.PROCESS.isNearCeiling()) {
                     keyspace.trimEmptyDatabases();
                 }
@@ -241,7 +241,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     private boolean isDue() {
-        return !isClosed && (isUrgent() || config.defrag().isDue(slab.usedBytes(), slab.reservedBytes()));
+        return !isClosed && (isUrgent() || config.defrag().shouldDefragment(slab.usedBytes(), slab.reservedBytes()));
     }
 
     /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
@@ -298,7 +298,7 @@ public final class Defragmenter implements AutoCloseable {
         try {
             var walk = access.newDefragWalk(freed, evacuation, isForReplay ? () -> {} : () -> throttle(began));
             moveOtherBlocks.accept(evacuation);
-            walk.run(() -> isClosed || !(config.defrag().isActive() || isUrgent));
+            walk.run(() -> isClosed || !(config.defrag().isEnabled() || isUrgent));
             addToStatistics(walk, System.nanoTime() - began);
         } finally {
             freed.close();
@@ -320,7 +320,7 @@ public final class Defragmenter implements AutoCloseable {
         }
         int percent = isUrgent()
                 ? 100
-                : config.defrag().effortPercent(slab.usedBytes(), slab.reservedBytes(), config.maxmemoryBytes());
+                : config.defrag().cpuEffortPercent(slab.usedBytes(), slab.reservedBytes(), config.maxmemoryBytes());
         var before = statistics;
         statistics = new Statistics(
                 percent,

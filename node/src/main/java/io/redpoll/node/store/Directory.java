@@ -63,7 +63,7 @@ final class Directory {
 
     /// Like [Segment#move(BlockMover, long)].
     static long move(BlockMover mover, long directory) {
-        return encodeWord(mover.move(address(directory), bytes(depth(directory))), depth(directory));
+        return encodeWord(mover.moveIfNeeded(address(directory), bytes(depth(directory))), depth(directory));
     }
 
     static void free(SlabCache cache, long directory) {

@@ -63,14 +63,14 @@ final class Eviction {
     /// two minutes at 99, and unlimited at 100.
     private long timeLimitNs() {
         int tenacity = config.evictionTenacity();
-        if (tenacity == KeyspaceConfig.TENACITY_MAX) {
+        if (tenacity == KeyspaceConfig.EVICTION_TENACITY_MAX) {
             return FOREVER_NS;
         }
-        return tenacity <= KeyspaceConfig.TENACITY_DEFAULT
+        return tenacity <= KeyspaceConfig.EVICTION_TENACITY_DEFAULT
                 ? tenacity * TENACITY_STEP_NS
-                : (long) (KeyspaceConfig.TENACITY_DEFAULT
+                : (long) (KeyspaceConfig.EVICTION_TENACITY_DEFAULT
                         * TENACITY_STEP_NS
-                        * Math.pow(1.15, tenacity - KeyspaceConfig.TENACITY_DEFAULT));
+                        * Math.pow(1.15, tenacity - KeyspaceConfig.EVICTION_TENACITY_DEFAULT));
     }
 
     /// Like [#run()], but without a time limit.

@@ -77,11 +77,12 @@ public final class EvictionLimit {
             return; // a ceiling that is derived from maxmemory always has room for the data
         }
         long room = MemoryCeiling.PROCESS.bytesUntilNearCeiling();
-        if (room != lastSpareBytes || shortageTimer.isShort()) {
+        if (room != lastSpareBytes || shortageTimer.isMemoryShort()) {
             lastSpareBytes = room;
             long available = slab.reservedBytes() + room;
             long forData = available - Math.max(available / 9, lastingWasteBytes + available / 16);
-            boolean isLasting = shortageTimer.update(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
+            boolean isLasting =
+                    shortageTimer.updateAndMeasureMs(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
             dataBytesBelowCeiling =
                     Math.clamp(forData, PROCESS_DATA_BYTES_MAX / (isLasting ? 16 : 2), PROCESS_DATA_BYTES_MAX);
         }
@@ -106,7 +107,7 @@ public final class EvictionLimit {
         lastingWasteBytes = wasteLeftBytes;
         long configured = config.maxmemoryBytes();
         wasteCountedAsDataBytes =
-                mayEvictAnyKey() && config.defrag().isActive() && configured >= MAXMEMORY_TO_COUNT_WASTE_MIN
+                mayEvictAnyKey() && config.defrag().isEnabled() && configured >= MAXMEMORY_TO_COUNT_WASTE_MIN
                         ? Math.max(0, Math.min(slab.wastedBytes(), slab.reservedBytes() - configured) - configured / 10)
                         : 0;
     }

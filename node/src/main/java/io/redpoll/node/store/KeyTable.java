@@ -205,7 +205,7 @@ final class KeyTable {
         long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         long written = record;
         if ((before & KeyRecord.HAS_SPARE_CAPACITY) != 0
-                || SizeClass.of(bytes) != SizeClass.of(KeyRecord.allocatedBytes(record))) {
+                || SizeClass.forBytes(bytes) != SizeClass.forBytes(KeyRecord.allocatedBytes(record))) {
             written = cache.allocate(bytes);
             replaceBlock(record, written);
         }
@@ -235,7 +235,8 @@ final class KeyTable {
         long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         boolean fits = hasSpare
                 ? bytes <= KeyRecord.allocatedBytes(record) && bytes > KeyRecord.allocatedBytes(record) / 2
-                : options == before && SizeClass.of(bytes) == SizeClass.of(KeyRecord.allocatedBytes(record));
+                : options == before
+                        && SizeClass.forBytes(bytes) == SizeClass.forBytes(KeyRecord.allocatedBytes(record));
         if (!fits || (hasSpare && isCopiedWithoutSpare(record, valueLength))) {
             access.beforeCopy(record);
         }
@@ -279,8 +280,8 @@ final class KeyTable {
     private static boolean isCopiedWithoutSpare(long record, int newLength) {
         int keyLength = KeyRecord.keyLength(record);
         long options = KeyRecord.options(record) & ~KeyRecord.HAS_SPARE_CAPACITY;
-        return SizeClass.of(KeyRecord.neededBytes(options, keyLength, newLength))
-                != SizeClass.of(KeyRecord.neededBytes(options, keyLength, KeyRecord.valueLength(record)));
+        return SizeClass.forBytes(KeyRecord.neededBytes(options, keyLength, newLength))
+                != SizeClass.forBytes(KeyRecord.neededBytes(options, keyLength, KeyRecord.valueLength(record)));
     }
 
     /// Changes the encoding and the length of the found record's value. The existing bytes are kept as far as they fit;

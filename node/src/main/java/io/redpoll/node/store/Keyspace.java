@@ -46,7 +46,7 @@ public final class Keyspace {
         this.config = config;
         this.slab = slab;
         this.clock = clock;
-        this.databases = new Databases(config.databases());
+        this.databases = new Databases(config.databaseCount());
         this.locks = databases.locks();
         this.reclaimer = new Reclaimer(slab);
         this.usage = new MemoryUsage(slab, reclaimer);
@@ -255,7 +255,7 @@ public final class Keyspace {
     ///
     /// @param mayRemove checked under the lock of each slot; while false, nothing is removed
     public long runExpireCycle(Access access, long nowMs, BooleanSupplier mayRemove) {
-        return config.isImporting() ? 0 : access.expiry().sweep(nowMs, mayRemove);
+        return config.isImportMode() ? 0 : access.expiry().sweep(nowMs, mayRemove);
     }
 
     /// The time until which the caller of [#runExpireCycle(Access, long)] may sleep: nothing expires before the

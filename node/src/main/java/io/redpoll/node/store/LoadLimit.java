@@ -130,7 +130,9 @@ public final class LoadLimit {
     /// More data than a master with this limit accepts must stay below the ceiling, because the JVM may still grow.
     /// Swapped data counts, too.
     private long allowedExcessBytes() {
-        return usage.bytes() > ALWAYS_ACCEPTED_BYTES ? -Swap.PROCESS.swappedBytesSinceLoad() : REPLICA_EXCESS_BYTES_MAX;
+        return usage.bytes() > ALWAYS_ACCEPTED_BYTES
+                ? -Swap.PROCESS.swapGrowthSinceLoadBytes()
+                : REPLICA_EXCESS_BYTES_MAX;
     }
 
     void refuseIfReplicating() {

@@ -137,7 +137,7 @@ final class MemberTable {
         long before = MemberRecord.bytes(record);
         long bytes = MemberRecord.bytes(parts, name.length(), valueLength);
         long written = record;
-        if (SizeClass.of(bytes) != SizeClass.of(before)) {
+        if (SizeClass.forBytes(bytes) != SizeClass.forBytes(before)) {
             written = cache.allocate(bytes);
             Segment.setEntryRecord(foundCellAddress, written);
         }

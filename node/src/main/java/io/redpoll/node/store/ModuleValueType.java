@@ -44,7 +44,7 @@ record ModuleValueType(ModuleType module) implements ValueType {
 
     @Override
     public long move(ValueMover mover, int encoding, long value, long position) {
-        Memory.putLong(value, module.move(mover.blockMover()::move, Memory.getLong(value)));
+        Memory.putLong(value, module.moveBlocks(mover.blockMover()::moveIfNeeded, Memory.getLong(value)));
         return 0;
     }
 }

@@ -44,7 +44,7 @@ final class Prefetcher {
             }
             if (word != 0) {
                 long bucket = homeBucketAddress(word, keys[i].hash());
-                if (slab.contains(bucket)) {
+                if (slab.isSafeToRead(bucket)) {
                     loaded += Memory.getLongUnchecked(bucket);
                     buckets[i] = bucket | ((long) Segment.depth(word) << DEPTH_SHIFT);
                     continue;
@@ -63,7 +63,7 @@ final class Prefetcher {
     /// Finds the segment in a directory, whose memory may have been reused since its word was read.
     private long segmentInDirectory(long directory, long hash) {
         long cell = Directory.entryAddress(directory, hash);
-        return slab.contains(cell) ? Memory.getLongUnchecked(cell) : 0;
+        return slab.isSafeToRead(cell) ? Memory.getLongUnchecked(cell) : 0;
     }
 
     private static long homeBucketAddress(long word, long hash) {
@@ -81,7 +81,7 @@ final class Prefetcher {
                 long record = Segment.record(entry);
                 // Check the address, because the bucket's memory may have been reused. Load twice, because even a small
                 // record may span two cache lines.
-                return slab.contains(record)
+                return slab.isSafeToRead(record)
                         ? Memory.getLongUnchecked(record) + Memory.getLongUnchecked(record + 32)
                         : 0;
             }

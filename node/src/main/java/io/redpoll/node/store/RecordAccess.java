@@ -167,7 +167,7 @@ public abstract class RecordAccess {
     /// Sets whether a read removes an expired key; initially false. If false, and always in import mode, the key is
     /// only hidden. Must be false while iterating over a slot.
     public void setReadsRemoveExpiredKeys(boolean on) {
-        this.readsRemoveExpiredKeys = on && !config.isImporting();
+        this.readsRemoveExpiredKeys = on && !config.isImportMode();
     }
 
     /// Sets whether the command marks its keys as used; initially true, and false for CLIENT NO-TOUCH. Call it after

@@ -72,7 +72,7 @@ final class Segment {
     /// Moves the segment if it is in a region that is being emptied, and returns its word.
     static long move(BlockMover mover, long segment) {
         long address = address(segment);
-        return (segment & ~ADDRESS_MASK) | mover.move(address, bytes(bucketCount(segment)));
+        return (segment & ~ADDRESS_MASK) | mover.moveIfNeeded(address, bytes(bucketCount(segment)));
     }
 
     static long address(long segment) {

@@ -165,7 +165,7 @@ public final class Sets {
     }
 
     private void create(Slice first) {
-        int newKind = first.isLong() && access.encodings().setIntegersMax() > 0 ? INTSET_KIND : LISTPACK_KIND;
+        int newKind = first.isLong() && access.encodings().intsetEntriesMax() > 0 ? INTSET_KIND : LISTPACK_KIND;
         int bytes = newKind == INTSET_KIND ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
         table.create(key, newKind, bytes, Strings.NO_EXPIRY);
         setRecord(table.find(key));
@@ -179,12 +179,12 @@ public final class Sets {
     /// Whether a set with this many members always needs a table.
     boolean needsTable(int memberCount) {
         var limits = access.encodings();
-        return memberCount > limits.setIntegersMax() && memberCount > limits.setEntriesMax();
+        return memberCount > limits.intsetEntriesMax() && memberCount > limits.setEntriesMax();
     }
 
     private boolean fitsIntset(Slice name) {
         return name.isLong()
-                && count() < access.encodings().setIntegersMax()
+                && count() < access.encodings().intsetEntriesMax()
                 && Intset.bytesAfterAdding(valueAddress(), name.toLong()) <= Listpack.BYTES_MAX;
     }
 

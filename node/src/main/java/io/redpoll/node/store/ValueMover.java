@@ -84,13 +84,13 @@ final class ValueMover {
 
     private void moveMember(long cell) {
         long record = Segment.record(Memory.getLong(cell));
-        Segment.setEntryRecord(cell, mover.move(record, MemberRecord.bytes(record)));
+        Segment.setEntryRecord(cell, mover.moveIfNeeded(record, MemberRecord.bytes(record)));
     }
 
     private void moveScoredMember(long cell) {
         long record = Segment.record(Memory.getLong(cell));
         long bytes = MemberRecord.bytes(record);
-        long copy = mover.copy(record, bytes);
+        long copy = mover.copyIfNeeded(record, bytes);
         if (copy != record) {
             tree.replaceItem(
                     ScoredTable.treeRoot(scoredTableAddress),

@@ -47,7 +47,7 @@ final class KeyspaceMirror implements KeyspaceObserver {
     }
 
     private static String payload(Slice key, Access reader) {
-        try (var writer = new RdbWriter().writes(RdbVersion.AUTO, reader.wallClockMs())) {
+        try (var writer = new RdbWriter().withVersion(RdbVersion.AUTO, reader.wallClockMs())) {
             var elements = reader.keys().elements(key);
             if (elements == null) {
                 writer.writeTypeAndKey(RdbType.STRING);

@@ -88,7 +88,7 @@ class CompatibilityPageTest {
         if (setting.isUnsupported()) {
             return "only the default is accepted";
         }
-        return setting.isWithoutEffect() ? "accepted, no effect" : "yes";
+        return setting.hasNoEffect() ? "accepted, no effect" : "yes";
     }
 
     @FunctionalInterface

@@ -32,7 +32,7 @@ class ConfigEnvironmentTest {
     }
 
     @Test
-    void theFileCanSwitchOnProtectedModeInTheImage() throws Exception {
+    void configFileCanEnableProtectedModeInTheDockerImage() throws Exception {
         var image = Map.of("REDPOLL_DEFAULT_PROTECTED_MODE", "no");
         assertEquals("no", read(image).valueAsText("protected-mode"));
         var file = write("redis.conf", "protected-mode yes\n").toString();
@@ -40,14 +40,14 @@ class ConfigEnvironmentTest {
     }
 
     @Test
-    void savePointsReplaceThoseOfTheFile() throws Exception {
+    void savePointsFromTheEnvironmentReplaceThoseOfTheFile() throws Exception {
         var file = write("redis.conf", "save 900 1\nsave 300 10\n").toString();
         var config = NodeDirectives.read(List.of(file), "", Map.of("REDPOLL_CONF_SAVE", "60 1\n30 2"));
         assertEquals("60 1 30 2", config.valueAsText("save"));
     }
 
     @Test
-    void aFileCanBeIncluded() throws Exception {
+    void environmentVariableCanIncludeAConfigFile() throws Exception {
         var file = write("more.conf", "timeout 5\n").toString();
         assertEquals(5, read(Map.of("REDPOLL_CONF_INCLUDE", file)).get(ServerConfig.TIMEOUT));
     }
@@ -68,7 +68,7 @@ class ConfigEnvironmentTest {
     }
 
     @Test
-    void aValueIsReadFromAFile() throws Exception {
+    void variableValueCanBeReadFromAFile() throws Exception {
         var file = write("password", "it's \"mine\" #1\n").toString();
         for (var variable : List.of("REDIS_PASSWORD", "VALKEY_PASSWORD", "REDPOLL_CONF_REQUIREPASS")) {
             assertEquals("it's \"mine\" #1", password(Map.of(variable + "_FILE", file)));
@@ -87,7 +87,7 @@ class ConfigEnvironmentTest {
 
     /// These are variables of Bitnami's image. If we ignored them, a replica would start as a second master.
     @Test
-    void variablesOfAnotherImageAreRefusedIfTheyMatter() throws Exception {
+    void significantBitnamiVariablesAreRefused() throws Exception {
         assertWrong(Map.of("REDIS_REPLICATION_MODE", "slave"), "REDPOLL_CONF_REPLICAOF");
         assertWrong(Map.of("REDIS_DISABLE_COMMANDS", "FLUSHALL"), "REDPOLL_CONF_USER");
         assertWrong(Map.of("VALKEY_REPLICATION_MODE", "replica"), "REDPOLL_CONF_REPLICAOF");
@@ -113,7 +113,7 @@ class ConfigEnvironmentTest {
 
     /// Bitnami's Helm chart sets its variables and passes the directives as well.
     @Test
-    void variablesOfAnotherImageAreAcceptedIfTheirEquivalentsAreSet() throws Exception {
+    void bitnamiVariablesAreAcceptedIfTheirDirectivesAreSet() throws Exception {
         var password = write("password", "secret\n").toString();
         var environment = Map.of(
                 "REDIS_REPLICATION_MODE", "replica",
@@ -134,7 +134,7 @@ class ConfigEnvironmentTest {
     }
 
     @Test
-    void allowEmptyPasswordNoRequiresAPassword() throws Exception {
+    void passwordIsRequiredIfAllowEmptyPasswordIsNo() throws Exception {
         assertWrong(Map.of("ALLOW_EMPTY_PASSWORD", "no"), "set REDIS_PASSWORD or requirepass");
         assertWrong(
                 Map.of("ALLOW_EMPTY_PASSWORD", "no", "REDPOLL_CONF_REQUIREPASS", ""),
@@ -173,7 +173,7 @@ class ConfigEnvironmentTest {
 
     private static String assertWrong(Map<String, String> environment, String expected) {
         var report =
-                assertThrows(ConfigFileException.class, () -> read(environment)).report();
+                assertThrows(ConfigFileException.class, () -> read(environment)).fullReport();
         assertTrue(report.contains(expected), report);
         return report;
     }

@@ -46,7 +46,7 @@ class ConfigLinesTest {
     }
 
     @Test
-    void filesAreIncludedWhereTheyAreNamed() throws Exception {
+    void includedFileIsInsertedAtItsIncludeLine() throws Exception {
         write("b.inc", "timeout 2");
         write("a.inc", "timeout 1");
         var file = write("redis.conf", "port 1\ninclude " + directory + "/*.inc\nport 2\n");
@@ -98,7 +98,7 @@ class ConfigLinesTest {
     void errorNamesTheMissingFile() {
         var error = assertThrows(ConfigFileException.class, () -> ConfigSources.read(List.of("/not/there.conf")));
         assertEquals(
-                "Fatal error, can't open config file '/not/there.conf': No such file or directory", error.report());
+                "Fatal error, can't open config file '/not/there.conf': No such file or directory", error.fullReport());
     }
 
     @Test
@@ -111,13 +111,13 @@ class ConfigLinesTest {
                 Reading the configuration file %s, at line 3
                 >>> 'requirepass "open'
                 Unbalanced quotes in configuration line
-                """.formatted(file), error.report());
+                """.formatted(file), error.fullReport());
     }
 
     @Test
     void aWordWithoutDirectiveIsReported() {
         var error = assertThrows(ConfigFileException.class, () -> ConfigSources.read(List.of("-x")));
-        assertTrue(error.report().contains("Reading the command line\n>>> '-x'\n"), error.report());
+        assertTrue(error.fullReport().contains("Reading the command line\n>>> '-x'\n"), error.fullReport());
     }
 
     private String write(String name, String text) throws IOException {

@@ -42,7 +42,7 @@ class ConfigRewriteTest {
                 new Assignment("save", "100 1"),
                 new Assignment("timeout", "5"),
                 new Assignment("client-output-buffer-limit", "normal 1 2 3")));
-        ReplicationConfig.recordMaster(config, () -> Optional.of(new HostAndPort("127.0.0.1", 7001)));
+        ReplicationConfig.storeCurrentMaster(config, () -> Optional.of(new HostAndPort("127.0.0.1", 7001)));
         config.rewrite();
         var rewritten = """
                 # head
@@ -68,13 +68,13 @@ class ConfigRewriteTest {
         again.rewrite();
         assertEquals(rewritten, Files.readString(file));
 
-        ReplicationConfig.recordMaster(again, () -> Optional.empty());
+        ReplicationConfig.storeCurrentMaster(again, () -> Optional.empty());
         again.rewrite();
         assertEquals(rewritten.replace("replicaof 127.0.0.1 7001\n", ""), Files.readString(file));
     }
 
     @Test
-    void rewriteKeepsLinksAndPermissions() throws Exception {
+    void rewriteKeepsFileLinksAndPermissions() throws Exception {
         var file = directory.resolve("real.conf");
         Files.writeString(file, "requirepass hush\n");
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
@@ -91,7 +91,7 @@ class ConfigRewriteTest {
     }
 
     @Test
-    void withoutAFileThereIsNothingToWrite() {
+    void rewriteFailsWithoutAConfigFile() {
         var error = assertThrows(
                 ConfigException.class, () -> NodeDirectives.defaults().rewrite());
         assertEquals("The server is running without a config file", error.reason());
@@ -152,7 +152,7 @@ class ConfigRewriteTest {
         config.set(List.of(new Assignment("bind", "127.0.0.1 -\"a")));
         config.setWithoutNotifying(
                 ClusterConfig.CLUSTER_SENTINELS, List.of(new HostAndPort("a\nb", 1), new HostAndPort("c'", 2)));
-        ReplicationConfig.recordMaster(
+        ReplicationConfig.storeCurrentMaster(
                 config, () -> Optional.of(new HostAndPort("a 1\nenable-debug-command yes\n#", 1)));
         assertThrows(ConfigFileException.class, () -> NodeDirectives.read(List.of("--cluster-sentinels", "[[]]:1")));
         config.rewrite();
@@ -180,7 +180,7 @@ class ConfigRewriteTest {
 
     /// A declaration takes memory that is never freed, and each rewrite creates a configuration.
     @Test
-    void configurationsShareTheirDeclarations() throws Exception {
+    void configInstancesShareDirectiveDeclarations() throws Exception {
         assertEquals(
                 NodeDirectives.read(List.of()).settings(),
                 NodeDirectives.read(List.of()).settings());

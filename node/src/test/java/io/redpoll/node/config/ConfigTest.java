@@ -61,14 +61,14 @@ class ConfigTest {
             })
     void invalidLineIsReportedWithItsReason(String line, String reason) {
         var error = assertThrows(ConfigFileException.class, () -> read(line));
-        assertTrue(error.report().endsWith("\n" + reason + "\n"), error.report());
+        assertTrue(error.fullReport().endsWith("\n" + reason + "\n"), error.fullReport());
     }
 
     @Test
     void conflictingDirectivesAreReported() {
         var error =
                 assertThrows(ConfigFileException.class, () -> read("slaveof 127.0.0.1 6379", "cluster-enabled yes"));
-        assertTrue(error.report().contains(">>> 'slaveof \"127.0.0.1\" \"6379\"'"), error.report());
+        assertTrue(error.fullReport().contains(">>> 'slaveof \"127.0.0.1\" \"6379\"'"), error.fullReport());
     }
 
     @Test
@@ -77,16 +77,16 @@ class ConfigTest {
     }
 
     @Test
-    void severalLinesOfSaveAddUp() throws Exception {
+    void multipleSaveLinesAccumulate() throws Exception {
         assertEquals("900 1 300 10", value(read("save 900 1", "save 300 10"), "save"));
         assertEquals("", value(read("save 900 1", "save"), "save"));
         assertEquals("300 10", value(read("save 900 1", "save", "save 300 10"), "save"));
     }
 
     @Test
-    void formerNamesStillWork() throws Exception {
+    void formerDirectiveNamesStillWork() throws Exception {
         var config = read("slave-priority 7");
-        assertEquals(7, ReplicationConfig.of(config).priority());
+        assertEquals(7, ReplicationConfig.of(config).replicaPriority());
         assertEquals(Map.of("slave-priority", "7", "replica-priority", "7"), matching(config, "*-priority"));
     }
 
@@ -107,13 +107,13 @@ class ConfigTest {
     }
 
     @Test
-    void spellingsOfANameGiveOneEntry() throws Exception {
+    void directiveMatchedByManyPatternsIsReturnedOnce() throws Exception {
         var found = matching(read("save 1 2"), "Save", "SAVE", "sav?");
         assertEquals(Map.of("Save", "1 2"), found);
     }
 
     @Test
-    void getTakesNamesAndGlobsInAnyCase() throws Exception {
+    void configGetAcceptsNamesAndGlobsInAnyCase() throws Exception {
         var config = read("maxmemory 5");
         assertEquals(Map.of("MaxMemory", "5"), matching(config, "MaxMemory"));
         assertEquals(
@@ -123,7 +123,7 @@ class ConfigTest {
     }
 
     @Test
-    void setChangesAllOrNothing() throws Exception {
+    void configSetIsAtomic() throws Exception {
         var config = NodeDirectives.defaults();
         config.set(List.of(new Assignment("maxmemory", "1mb"), new Assignment("TIMEOUT", "5")));
         assertEquals("1048576", value(config, "maxmemory"));
@@ -241,15 +241,15 @@ class ConfigTest {
     }
 
     @Test
-    void usersAreNotShown() throws Exception {
+    void configGetDoesNotShowUsers() throws Exception {
         assertEquals(Map.of(), matching(read("user alice on >secret"), "user"));
     }
 
     @Test
-    void theKeyspaceFollowsItsDirectives() throws Exception {
+    void keyspaceAppliesChangesOfItsDirectives() throws Exception {
         var config = read("databases 4", "maxmemory 1gb");
         var keyspace = KeyspaceDirectives.createLiveConfig(config);
-        assertEquals(4, keyspace.databases());
+        assertEquals(4, keyspace.databaseCount());
         assertEquals(1L << 30, keyspace.maxmemoryBytes());
         config.set(
                 List.of(new Assignment("maxmemory-policy", "allkeys-lru"), new Assignment("maxmemory-samples", "10")));
@@ -262,14 +262,14 @@ class ConfigTest {
         var error = assertThrows(
                 ConfigFileException.class, () -> read("cluster-enabled yes", "cluster-external-port 6379"));
 
-        assertTrue(error.report().contains("port and cluster-external-port are the same"), error::report);
+        assertTrue(error.fullReport().contains("port and cluster-external-port are the same"), error::fullReport);
     }
 
     @Test
     void metricsPortMustDifferFromTheOthers() {
         var error = assertThrows(ConfigFileException.class, () -> read("metrics-port 6379"));
 
-        assertTrue(error.report().contains("port and metrics-port are the same"), error::report);
+        assertTrue(error.fullReport().contains("port and metrics-port are the same"), error::fullReport);
     }
 
     static Config read(String... lines) throws ConfigFileException {

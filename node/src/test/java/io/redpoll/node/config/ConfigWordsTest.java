@@ -24,7 +24,7 @@ class ConfigWordsTest {
     }
 
     @Test
-    void quotesHoldBlanksAndEscapes() {
+    void quotedWordMayContainSpacesAndEscapes() {
         assertEquals(List.of("a", "b c", ""), ConfigWords.split("a \"b c\" \"\""));
         assertEquals(
                 List.of("\n\r\t\b\u0007\u00e9\"\\x"), ConfigWords.split("\"\\n\\r\\t\\b\\a\\xc3\\xa9\\\"\\\\\\x\""));
@@ -53,7 +53,7 @@ class ConfigWordsTest {
     }
 
     @Test
-    void anyBytesSurviveAFileInUtf8() {
+    void anyBytesRoundTripThroughAUtf8File() {
         for (long round = 1; round <= 1000; round++) {
             var bytes = text(round, 0xff).getBytes(ISO_8859_1);
             var file = ConfigWords.quote(LosslessUtf8.decode(bytes)).getBytes(UTF_8);

@@ -21,8 +21,8 @@ public final class JournalConfigs {
         this.usual = usual;
         appendOnly = usual.isAppendOnly();
         fsync = usual.fsync();
-        rewritePercentage = usual.rewritePercentage();
-        rewriteMinBytes = usual.rewriteMinBytes();
+        rewritePercentage = usual.rewriteGrowthPercent();
+        rewriteMinBytes = usual.rewriteBytesMin();
         loadTruncated = usual.loadsTruncatedFile();
         verify = usual.verifyMode();
         timestamps = usual.writesTimestamps();

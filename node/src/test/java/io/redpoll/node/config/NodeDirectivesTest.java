@@ -73,7 +73,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void directivesThatOnlyFilesHaveAreAccepted() throws Exception {
+    void fileOnlyDirectivesAreAccepted() throws Exception {
         var config = ConfigTest.read(
                 "list-max-ziplist-entries 5",
                 "lua-replicate-commands yes",
@@ -86,7 +86,7 @@ class NodeDirectivesTest {
     }
 
     @Test
-    void theDirectoryOfAFileNeedNotExistIfTheCommandLineNamesAnother(@TempDir Path directory) throws Exception {
+    void missingDirIsAcceptedIfTheCommandLineOverridesIt(@TempDir Path directory) throws Exception {
         var file = Files.writeString(directory.resolve("redis.conf"), "dir /not/there\nport 7000\n");
         var config = NodeDirectives.read(List.of(file.toString(), "--dir", directory.toString()));
         assertEquals(directory, JournalDirectives.of(config).directory());
@@ -109,7 +109,7 @@ class NodeDirectivesTest {
 
     /// Exporters store the output of `CONFIG GET *`, and remove only the secrets whose names they know.
     @Test
-    void patternsDoNotRevealRedpollSpecificSecrets() throws Exception {
+    void configGetPatternsDoNotRevealRedpollSecrets() throws Exception {
         var secret = "5ecret";
         var config = ConfigTest.read(
                 "requirepass " + secret,
@@ -488,7 +488,7 @@ class NodeDirectivesTest {
                 "requirepass x",
                 "second-password y",
                 "enable-debug-command local");
-        var events = PubSubConfig.of(config).events();
+        var events = PubSubConfig.of(config).keyspaceEvents();
         assertTrue(events.publishes(EventClass.HASH));
         assertFalse(events.publishes(EventClass.KEY_MISS));
         assertFalse(events.has(EventClass.KEYEVENT));

@@ -17,7 +17,7 @@ class ProcessMemoryLimitTest {
     }
 
     @Test
-    void withoutLimitMaxmemoryIsNotLimitedEither() {
+    void maxmemoryIsUnlimitedWithoutAProcessLimit() {
         assertEquals(0, new ProcessMemoryLimit(0).defaultMaxmemoryBytes());
         assertTrue(new ProcessMemoryLimit(0).configurationWarning(0).isEmpty());
     }

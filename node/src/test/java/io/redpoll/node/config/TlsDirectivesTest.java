@@ -10,13 +10,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TlsDirectivesTest {
     @ParameterizedTest
     @ValueSource(strings = {"", "key", "tls/server.PEM", "server.key.2", "/run/secrets/tls_key"})
-    void clientMayChooseAFileWithAUsualName(String path) throws Exception {
+    void clientMaySetAKeyFileWithAConventionalName(String path) throws Exception {
         assertEquals(path, setKeyFile(path, "--tls-key-file", "former"));
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"node.state", "sm/snapshot.9_9", "/proc/self/fd/3", "a.key.d/../dump.rdb", "log/valkey"})
-    void onlyTheOperatorMayChooseOtherFiles(String path) throws Exception {
+    void onlyTheOperatorMaySetAKeyFileWithAnUnusualName(String path) throws Exception {
         assertThrows(ConfigException.class, () -> setKeyFile(path));
         assertEquals(path, setKeyFile(path, "--tls-key-file", path));
         assertEquals(path, setKeyFile(path, "--enable-protected-configs", "yes"));

@@ -88,7 +88,7 @@ class CommandJournallerTest {
     /// A record in such a database begins with SELECT, so this one does not fit. Its bytes are never read.
     @Test
     void failedRecordInAHighDatabaseLeavesNothingBehind() {
-        journal.activate();
+        journal.startRecording();
         var journaller = new CommandJournaller(journal);
         long end = journal.end();
 
@@ -103,7 +103,7 @@ class CommandJournallerTest {
     /// The record of a transaction or script has to fit into one buffer.
     @Test
     void aCommandThatWouldMakeARecordTooLongIsRefusedBeforeItRuns() {
-        journal.activate();
+        journal.startRecording();
         var journaller = new CommandJournaller(journal, 1000);
         journaller.beginGroup();
         assertDoesNotThrow(() -> journaller.requireRoom(set("v".repeat(2000))), "one command always fits");
@@ -116,7 +116,7 @@ class CommandJournallerTest {
 
     @Test
     void recordThatHasBecomeFarTooLongIsSplit() {
-        journal.activate();
+        journal.startRecording();
         var journaller = new CommandJournaller(journal, 1000);
         journaller.beginGroup();
         journaller.recordCall(set("v".repeat(600)), 0, 1, 0, 0);
@@ -129,7 +129,7 @@ class CommandJournallerTest {
 
     @Test
     void incompleteCommandOfAFailedCallIsLeftOut() {
-        journal.activate();
+        journal.startRecording();
         var journaller = new CommandJournaller(journal);
         var call = set("v");
         call.journalAs(1).bulk("FLUSHALL");
@@ -161,7 +161,7 @@ class CommandJournallerTest {
     }
 
     private long recordLargeKey(long recordBytesMax, CommandException failure) {
-        journal.activate();
+        journal.startRecording();
         var call = set("v");
         var keys = new KeyPositions();
         call.command().findKeys(call, keys);
@@ -178,7 +178,7 @@ class CommandJournallerTest {
 
     @Test
     void commandWithoutKeysThatOnlyHitsABugIsNotJournalled() {
-        journal.activate();
+        journal.startRecording();
         long end = journal.end();
 
         var reply = new ManualLoop().client(dispatch).ask("FAULTY");

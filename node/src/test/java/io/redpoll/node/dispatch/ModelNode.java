@@ -215,7 +215,7 @@ public final class ModelNode implements AutoCloseable {
                 new Session(1, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT), nowMs);
         session.setAuthenticated(true);
         if (isRecording) {
-            journal.activate();
+            journal.startRecording();
         }
     }
 
@@ -223,7 +223,7 @@ public final class ModelNode implements AutoCloseable {
         try {
             return NodeDirectives.read(List.of(directives));
         } catch (ConfigFileException e) {
-            throw new IllegalArgumentException(e.report(), e);
+            throw new IllegalArgumentException(e.fullReport(), e);
         }
     }
 
@@ -348,7 +348,7 @@ public final class ModelNode implements AutoCloseable {
                 var records = Objects.requireNonNull(journal.openReader(0))) {
             while (records.poll(1 << 20)) {
                 long end = records.polledAddress() + records.polledBytes();
-                for (long frame = records.polledAddress(); frame < end; frame += Frame.size(frame)) {
+                for (long frame = records.polledAddress(); frame < end; frame += Frame.totalBytes(frame)) {
                     applier.apply(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }
             }
@@ -363,7 +363,7 @@ public final class ModelNode implements AutoCloseable {
                 var records = Objects.requireNonNull(journal.openReader(0))) {
             while (records.poll(1 << 20)) {
                 long end = records.polledAddress() + records.polledBytes();
-                for (long frame = records.polledAddress(); frame < end; frame += Frame.size(frame)) {
+                for (long frame = records.polledAddress(); frame < end; frame += Frame.totalBytes(frame)) {
                     replay(frame, replay);
                 }
                 replay.awaitAllApplied();
@@ -499,7 +499,7 @@ public final class ModelNode implements AutoCloseable {
     /// Checks that the data can be restored, and closes the node.
     @Override
     public void close() {
-        if (!journal.isActive()) {
+        if (!journal.isRecording()) {
             end();
             return;
         }

@@ -35,7 +35,7 @@ class AofChangedByteTest {
     void write() throws IOException {
         var timed = JournalConfigs.like(AofNode.CONFIG).timed().build();
         try (var node = new AofNode(disk, timed, false)) {
-            node.journal.begin(4, "sentinel one");
+            node.journal.beginEpoch(4, "sentinel one");
             node.set(0, "base", "in the base");
             node.rewrite();
             node.set(1, "early", "in the first increment");
@@ -47,7 +47,7 @@ class AofChangedByteTest {
         }
         disk.put(LAST, Arrays.copyOf(disk.bytes(LAST), disk.bytes(LAST).length - 5));
         try (var node = AofNode.on(disk)) {
-            node.journal.begin(5, "sentinel two");
+            node.journal.beginEpoch(5, "sentinel two");
             node.append(0, Frame.FLAG_NOOP, "12345");
             node.step();
             node.setBoth(1, "left", 2, "right", "both");
@@ -92,8 +92,9 @@ class AofChangedByteTest {
         } catch (JournalException refused) {
             var message = String.valueOf(refused.getMessage());
             assertTrue(Arrays.equals(bytes, changed.bytes(file)), "a refused file is not changed");
-            assertFalse(
-                    AofCheck.run(AofNode.CONFIG, changed, NOTHING).problems().isEmpty());
+            assertFalse(AofCheck.checkAllFiles(AofNode.CONFIG, changed, NOTHING)
+                    .problems()
+                    .isEmpty());
             return message.contains(ACCEPT) ? "" : message;
         }
         if (file.equals(LAST) && at == bytes.length - 1 && value == 0) {
@@ -119,7 +120,7 @@ class AofChangedByteTest {
             assertTrue(node.keys.containsValue(other));
             assertTrue(node.loaded.isEdited());
             assertEquals(5, node.loaded.lastEpoch());
-            node.journal.begin(6, "me");
+            node.journal.beginEpoch(6, "me");
             node.set(0, "after", "the edit");
         }
         try (var node = AofNode.on(disk)) {
@@ -147,7 +148,7 @@ class AofChangedByteTest {
     }
 
     @Test
-    void acceptedFileStaysAcceptedWhenItsTornEndIsCutOff() throws IOException {
+    void acceptedEditStaysAcceptedAfterATornTailIsTruncated() throws IOException {
         edit("before a crash", "BEFORE A CRASH");
         disk.put(LAST, Arrays.copyOf(disk.bytes(LAST), disk.bytes(LAST).length - 5));
         accept();
@@ -219,7 +220,7 @@ class AofChangedByteTest {
     }
 
     private List<Path> accept() throws IOException {
-        return AofEdits.accept(AofNode.CONFIG, disk, NOTHING);
+        return AofEdits.acceptEditedFiles(AofNode.CONFIG, disk, NOTHING);
     }
 
     private void assertRefused() {

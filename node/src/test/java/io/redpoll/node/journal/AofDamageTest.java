@@ -62,7 +62,7 @@ class AofDamageTest {
     @BeforeEach
     void write() throws IOException {
         try (var node = AofNode.on(disk)) {
-            node.journal.begin(4, "sentinel one");
+            node.journal.beginEpoch(4, "sentinel one");
             write(node, 40);
             node.rewrite();
             write(node, 40);
@@ -217,7 +217,7 @@ class AofDamageTest {
     }
 
     @Test
-    void interruptedWriteOfAValueThatLooksLikeACutLineIsCutOff() throws IOException {
+    void tornWriteOfAValueThatMimicsAnAnnotationIsTruncated() throws IOException {
         var other = new MemoryDisk();
         try (var node = AofNode.on(other)) {
             node.set(0, "first", "value");

@@ -113,7 +113,7 @@ final class AofNode implements AutoCloseable {
             int slash = each.getKey().indexOf('/');
             var text = resp("SELECT", each.getKey().substring(0, slash))
                     + resp("SET", each.getKey().substring(slash + 1), each.getValue());
-            rewrite.baseChannel().write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
+            rewrite.baseFileChannel().write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)));
         }
         return rewrite;
     }

@@ -46,7 +46,7 @@ class AofTest {
     /// A log with all kinds of records.
     private AofNode written() throws IOException {
         var node = AofNode.on(disk);
-        node.journal.begin(4, "sentinel one");
+        node.journal.beginEpoch(4, "sentinel one");
         node.set(0, "a", "1");
         node.set(3, "b", "2");
         node.step();
@@ -104,18 +104,18 @@ class AofTest {
     }
 
     @Test
-    void strictVerificationAcceptsOwnLogWithASecondHistory() throws IOException {
+    void strictVerificationAcceptsOwnAofWithASecondEpochHistory() throws IOException {
         try (var node = AofNode.on(disk)) {
-            node.journal.begin(5, "first");
+            node.journal.beginEpoch(5, "first");
             node.set(0, "one", "1");
             node.step();
         }
         var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
-        var loaded = AofNode.load(disk, strict, new ArrayList<>()).withoutHistory();
+        var loaded = AofNode.load(disk, strict, new ArrayList<>()).withoutEpochHistory();
         try (var journal = new Journal(strict, 64 << 10)) {
             journal.resetTo(loaded.endPosition(), loaded.epochs());
             var writer = AofWriter.createUnstarted(journal, strict, disk, () -> 0, loaded, _ -> {});
-            journal.begin(2, "second");
+            journal.beginEpoch(2, "second");
             writer.close();
         }
 
@@ -155,7 +155,7 @@ class AofTest {
 
     /// The file's new length reached the disk, but its last bytes did not.
     @Test
-    void zerosWithinATransactionDiscardAllOfIt() throws IOException {
+    void zeroedBytesInATransactionDiscardTheWholeTransaction() throws IOException {
         try (var node = AofNode.on(disk)) {
             node.set(0, "a", "1");
             node.step();
@@ -191,7 +191,7 @@ class AofTest {
                 assertFalse(node.loaded.isEdited(), () -> node.loaded.warnings().toString());
                 for (int i = random.nextInt(40); i > 0; i--) {
                     switch (random.nextInt(12)) {
-                        case 0 -> node.journal.begin(node.journal.epochs().epoch() + 1, "c" + i);
+                        case 0 -> node.journal.beginEpoch(node.journal.epochs().epoch() + 1, "c" + i);
                         case 1 -> node.setBoth(1, "x" + i, random.nextInt(16), "y" + i, "v" + life);
                         case 2 -> node.append(0, Frame.FLAG_NOOP, "n".repeat(1 + random.nextInt(30)));
                         case 3 -> node.rewrite();
@@ -231,7 +231,7 @@ class AofTest {
     /// A rewrite writes the manifest twice: with the new base, and without the old files.
     @ParameterizedTest
     @ValueSource(ints = {0, 1})
-    void theLogContinuesIfARewriteFindsNoRoomForTheManifest(int manifestsThatFit) throws IOException {
+    void aofContinuesIfARewriteHasNoDiskSpaceForTheManifest(int manifestsThatFit) throws IOException {
         var manifestsLeft = new AtomicInteger(Integer.MAX_VALUE);
         var filling = new ForwardingDisk(disk) {
             @Override
@@ -273,7 +273,7 @@ class AofTest {
         };
         var manifest = Manifest.parse(LOG, "file a.1.incr.aof seq 1 type i\nfile a.2.incr.aof seq 2 type h\n");
 
-        assertEquals(List.of(), manifest.deleteHistoryFiles(full, LOG, "a").history());
+        assertEquals(List.of(), manifest.deleteObsoleteFiles(full, LOG, "a").obsoleteFiles());
     }
 
     @Test
@@ -365,7 +365,7 @@ class AofTest {
                 text(FIRST)
                         .replace("*3\r\n$3\r\nSET\r\n$1\r\nb\r\n$1\r\n2\r\n", "")
                         .getBytes(StandardCharsets.UTF_8));
-        AofEdits.accept(AofNode.CONFIG, disk, (_, _, _) -> {});
+        AofEdits.acceptEditedFiles(AofNode.CONFIG, disk, (_, _, _) -> {});
         try (var again = AofNode.on(disk)) {
             assertTrue(again.loaded.isEdited());
             assertEquals(EpochTable.EMPTY, again.loaded.epochs());
@@ -375,7 +375,7 @@ class AofTest {
             assertEquals(5, again.keys.size());
             assertTrue(
                     again.loaded.warnings().getFirst().contains(FIRST + ": byte "), again.loaded.warnings()::toString);
-            again.journal.begin(again.loaded.lastEpoch() + 1, "me");
+            again.journal.beginEpoch(again.loaded.lastEpoch() + 1, "me");
             again.rewrite();
         }
         try (var third = AofNode.on(disk)) {
@@ -400,11 +400,11 @@ class AofTest {
     }
 
     @Test
-    void rollbackCutsAtAnyRecordAndSavesTheTail() throws IOException {
+    void rollbackTruncatesAtAnyRecordAndSavesTheTail() throws IOException {
         var ends = new ArrayList<Long>();
         var node = written();
         node.rewrite();
-        node.journal.begin(9, "two");
+        node.journal.beginEpoch(9, "two");
         ends.add(node.journal.end());
         for (int i = 0; i < 6; i++) {
             ends.add(i % 3 == 0 ? node.setBoth(1, "p" + i, 2, "q" + i, "v") : node.set(i, "k" + i, "v" + i));
@@ -446,7 +446,7 @@ class AofTest {
     }
 
     @Test
-    void aWriterThatIsSwitchedOffAfterAResetKeepsNoRecords() throws IOException {
+    void writerDisabledAfterAResetKeepsNoRecords() throws IOException {
         try (var node = written()) {
             node.journal.resetTo(1_000_000, EpochTable.EMPTY.withEpoch(12, 900_000, "master"));
             node.beginRewrite();
@@ -503,7 +503,7 @@ class AofTest {
     }
 
     @Test
-    void theFileCanBeSwitchedOnWhileRunning() throws IOException {
+    void aofCanBeEnabledAtRuntime() throws IOException {
         var config = AofNode.CONFIG;
         var journal = new Journal(config, 4096);
         var payload = Slice.of(AofNode.resp("SET", "a", "b"));
@@ -513,7 +513,7 @@ class AofTest {
             journal.append(0, 1, 0, payload.address(), payload.length());
             var rewrite = writer.begin(false);
             journal.append(0, 1, 0, payload.address(), payload.length());
-            rewrite.baseChannel().write(ByteBuffer.wrap(payload.toBytes(Integer.MAX_VALUE)));
+            rewrite.baseFileChannel().write(ByteBuffer.wrap(payload.toBytes(Integer.MAX_VALUE)));
             rewrite.commit();
         }
         var commands = new ArrayList<String>();
@@ -689,7 +689,7 @@ class AofTest {
     }
 
     @Test
-    void rdbBaseIsReadByTheSinkAndProvidesItsPosition() throws IOException {
+    void rdbBaseIsLoadedAndProvidesTheStartPosition() throws IOException {
         disk.put(
                 LOG.resolve("appendonly.aof.manifest"),
                 "file x.base.rdb seq 1 type b\n".getBytes(StandardCharsets.UTF_8));

@@ -37,7 +37,7 @@ class AofTruncatedCopyTest {
         var ends = new ArrayList<Long>();
         var keys = new ArrayList<Integer>();
         try (var node = AofNode.on(disk)) {
-            node.journal.begin(3, "one");
+            node.journal.beginEpoch(3, "one");
             write(node, ends, keys, 0);
             node.rewrite();
             write(node, ends, keys, 10);
@@ -50,8 +50,8 @@ class AofTruncatedCopyTest {
             var to = target();
             var made = copyTo(to).copyUpToPosition(ends.get(i));
             assertEquals(ends.get(i), made.endPosition());
-            assertEquals(i == ends.size() - 1, made.isWhole());
-            assertFalse(AofCheck.run(to, disk, NOTHING).isEdited());
+            assertEquals(i == ends.size() - 1, made.isWholeLog());
+            assertFalse(AofCheck.checkAllFiles(to, disk, NOTHING).isEdited());
             try (var node = new AofNode(disk, to, false)) {
                 assertEquals(ends.get(i), node.loaded.endPosition());
                 assertEquals(3, node.loaded.epochs().epoch());
@@ -98,8 +98,8 @@ class AofTruncatedCopyTest {
         bytes[at] ^= 1;
         disk.put(increment, bytes);
 
-        var found = AofCheck.run(AofNode.CONFIG, disk, NOTHING);
-        assertEquals(first, found.verifiedEnd());
+        var found = AofCheck.checkAllFiles(AofNode.CONFIG, disk, NOTHING);
+        assertEquals(first, found.verifiedEndPosition());
         assertEquals(1, found.problems().size());
         int batchAt = text(increment).lastIndexOf("#REDPOLL batch", at);
         assertTrue(
@@ -136,13 +136,13 @@ class AofTruncatedCopyTest {
         try (var node = new AofNode(disk, to, false)) {
             assertEquals("{0/one=1}", node.keys.toString());
         }
-        assertTrue(copyTo(target()).copyUpToSecond(last + 10).isWhole());
+        assertTrue(copyTo(target()).copyUpToSecond(last + 10).isWholeLog());
         var early = refusal(() -> copyTo(target()).copyUpToSecond(last - 10));
         assertTrue(early.contains("has timestamps only from"), early);
     }
 
     @Test
-    void ambiguousTimeIsRefusedWithItsPositions() throws IOException {
+    void ambiguousTimestampErrorListsTheMatchingPositions() throws IOException {
         long first;
         long second;
         long minute = 60_000;
@@ -211,13 +211,13 @@ class AofTruncatedCopyTest {
         var increment = AofNode.CONFIG.appendDirectoryPath().resolve("appendonly.aof.1.incr.aof");
         var edited = text(increment).replace(AofNode.resp("SET", "one", "1"), AofNode.resp("SET", "one", "12345"));
         disk.put(increment, edited.getBytes(StandardCharsets.ISO_8859_1));
-        AofEdits.accept(AofNode.CONFIG, disk, NOTHING);
+        AofEdits.acceptEditedFiles(AofNode.CONFIG, disk, NOTHING);
         assertTrue(AofNode.load(disk, AofNode.CONFIG, new ArrayList<>()).isEdited());
         var strict = JournalConfigs.like(AofNode.CONFIG).strict().build();
         var refused = refusal(() -> AofNode.load(disk, strict, new ArrayList<>()));
         assertTrue(refused.contains("With aof-verify strict"), refused);
         assertTrue(refusal(() -> copyTo(target()).copyUpToPosition(8)).contains("it was edited"));
-        assertTrue(AofCheck.run(AofNode.CONFIG, disk, NOTHING).isEdited());
+        assertTrue(AofCheck.checkAllFiles(AofNode.CONFIG, disk, NOTHING).isEdited());
     }
 
     private static String refusal(Executable attempt) {

@@ -37,7 +37,7 @@ class AofWithRedisTest {
     void redisLoadsOurLogAndWeLoadItsAppends() throws Exception {
         long end;
         try (var node = new AofNode(Disk.system(), config(), true)) {
-            node.journal.begin(1, "x".repeat(128));
+            node.journal.beginEpoch(1, "x".repeat(128));
             for (int i = 0; i < 1000; i++) {
                 node.set(i % 3, "key " + i, "value " + i);
             }
@@ -46,7 +46,7 @@ class AofWithRedisTest {
             rewrite.commit();
             node.append(0, Frame.FLAG_NOOP, "nothing");
             node.setBoth(1, "one", 2, "other", "both");
-            node.journal.begin(2, "ü %+=");
+            node.journal.beginEpoch(2, "ü %+=");
             node.set(0, "large", "L".repeat(300_000));
             end = node.journal.end();
         }

@@ -68,9 +68,9 @@ class BacklogLimitsTest {
     void stalledReaderIsDroppedNearTheMemoryCeiling() {
         try (var reader = Objects.requireNonNull(journal.openReader(0))) {
             append(900, 100_000);
-            assertFalse(reader.isLost());
+            assertFalse(reader.hasLostPosition());
             append(600, 100_000);
-            assertTrue(reader.isLost());
+            assertTrue(reader.hasLostPosition());
         }
     }
 
@@ -81,9 +81,9 @@ class BacklogLimitsTest {
                 append(1, 20 * MIB);
                 otherBytes = ceiling.roomBytes();
                 journal.trimMemory(0);
-                assertFalse(stalled.isLost());
+                assertFalse(stalled.hasLostPosition());
                 journal.trimMemory(TimeUnit.SECONDS.toNanos(2));
-                assertTrue(stalled.isLost());
+                assertTrue(stalled.hasLostPosition());
             }
             assertTrue(file.poll(MIB));
             assertFalse(file.poll(MIB));
@@ -95,7 +95,7 @@ class BacklogLimitsTest {
     }
 
     @Test
-    void lagFitsIntoTheMarginAboveALargeCeiling() {
+    void maxLagFitsBetweenTheMemoryCeilingAndTheProcessLimit() {
         long limitBytes = 16L << 30;
         var full = new MemoryCeiling(limitBytes, () -> limitBytes, () -> 0);
 
@@ -103,7 +103,7 @@ class BacklogLimitsTest {
     }
 
     @Test
-    void writesPauseForTheFileSoonerAboveTheCeiling() {
+    void aofBackPressureStartsSoonerAboveTheMemoryCeiling() {
         var file = journal.file();
         file.markWrittenTo(0, file.resetGeneration());
         file.onChunkAdded(10 * MIB);

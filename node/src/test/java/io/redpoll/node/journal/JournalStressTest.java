@@ -83,7 +83,7 @@ class JournalStressTest {
                         continue;
                     }
                     assertEquals(position, reader.position());
-                    for (long at = 0; at < reader.polledBytes(); at += Frame.size(reader.polledAddress() + at)) {
+                    for (long at = 0; at < reader.polledBytes(); at += Frame.totalBytes(reader.polledAddress() + at)) {
                         check(reader.polledAddress() + at, next);
                         seen++;
                     }

@@ -41,7 +41,7 @@ class JournalTest {
     private static List<String> drain(Reader reader) {
         var texts = new ArrayList<String>();
         while (reader.poll(256)) {
-            for (long at = 0; at < reader.polledBytes(); at += Frame.size(reader.polledAddress() + at)) {
+            for (long at = 0; at < reader.polledBytes(); at += Frame.totalBytes(reader.polledAddress() + at)) {
                 long frame = reader.polledAddress() + at;
                 texts.add(new Slice()
                         .point(Frame.payloadAddress(frame), Frame.payloadLength(frame))
@@ -148,7 +148,7 @@ class JournalTest {
             for (int i = 0; i < 1000; i++) {
                 append("record " + i);
             }
-            assertTrue(reader.isLost());
+            assertTrue(reader.hasLostPosition());
             assertEquals(5, Frame.payloadLength(reader.polledAddress()), "what it had polled is still there");
             assertFalse(reader.poll(100));
         }
@@ -157,7 +157,7 @@ class JournalTest {
     }
 
     @Test
-    void aReplicaMayTakeARecordLargerThanItsLimit() {
+    void replicaMayReceiveARecordLargerThanItsLagLimit() {
         try (var reader = opened(journal.openReader(0))) {
             journal.configure(
                     JournalConfigs.in("none").backlog(0).replicaLag(4096).build());
@@ -173,7 +173,7 @@ class JournalTest {
     void replicaJournalMatchesMasterByteForByte() {
         try (var replica = new Journal(CONFIG, 2048);
                 var reader = opened(journal.openReader(0))) {
-            journal.begin(7, "someone");
+            journal.beginEpoch(7, "someone");
             for (int i = 0; i < 500; i++) {
                 append("x".repeat(1 + i * 7 % 300));
             }
@@ -201,7 +201,7 @@ class JournalTest {
         append("old");
         try (var reader = opened(journal.openReader(0))) {
             journal.resetTo(1_000_000, EpochTable.EMPTY.withEpoch(3, 500, "a"));
-            assertTrue(reader.isLost());
+            assertTrue(reader.hasLostPosition());
             assertFalse(reader.poll(100));
         }
         assertEquals(1_000_000, journal.end());

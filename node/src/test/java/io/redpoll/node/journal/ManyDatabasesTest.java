@@ -42,7 +42,7 @@ class ManyDatabasesTest {
     }
 
     @Test
-    void writesToHighDatabasesSurviveARestart() throws IOException {
+    void writesToHighNumberedDatabasesSurviveARestart() throws IOException {
         try (var node = start(directory);
                 var client = new RespClient(node.port())) {
             for (int database : DATABASES) {
@@ -61,7 +61,7 @@ class ManyDatabasesTest {
     }
 
     @Test
-    void writesToHighDatabasesReachAReplica(@TempDir Path replicaDirectory) throws IOException {
+    void writesToHighNumberedDatabasesReachAReplica(@TempDir Path replicaDirectory) throws IOException {
         try (var master = start(directory);
                 var replica = start(replicaDirectory);
                 var writer = new RespClient(master.port());

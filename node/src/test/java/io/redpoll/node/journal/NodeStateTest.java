@@ -21,7 +21,7 @@ class NodeStateTest {
             try {
                 var state = NodeState.readOrCreate(AofNode.DIRECTORY, device, new Random(1));
                 for (long epoch = 1; epoch < 5; epoch++) {
-                    state = state.withShard("shard 1").withPromise(epoch, "s" + epoch);
+                    state = state.withShardId("shard 1").withPromise(epoch, "s" + epoch);
                     state.save(AofNode.DIRECTORY, device);
                     promised = epoch;
                 }

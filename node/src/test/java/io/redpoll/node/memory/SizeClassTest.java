@@ -18,7 +18,7 @@ class SizeClassTest {
     @Test
     void sizeOfEachClassMapsToThatClass() {
         for (int sizeClass = 0; sizeClass < SizeClass.CLASS_COUNT; sizeClass++) {
-            assertEquals(sizeClass, SizeClass.of(SizeClass.blockBytes(sizeClass)));
+            assertEquals(sizeClass, SizeClass.forBytes(SizeClass.blockBytes(sizeClass)));
         }
     }
 }

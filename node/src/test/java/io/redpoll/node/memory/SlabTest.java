@@ -73,7 +73,7 @@ class SlabTest {
 
     @Test
     @Rotates
-    void freedSpansServeOtherSizes() {
+    void freedSpansAreReusedForOtherSizeClasses() {
         var cache = slab.openCache();
         long reserved = 0;
         for (int bytes = 24; bytes <= 120; bytes += 8) {
@@ -106,7 +106,7 @@ class SlabTest {
     }
 
     @Test
-    void freeSpansGoBackToTheSystemWhileABlockKeepsTheirRegion() {
+    void freeSpansOfAPartlyUsedRegionAreReturnedToTheOs() {
         var cache = slab.openCache();
         var blocks = new ArrayList<Block>();
         for (int i = 0; i < 1_000; i++) {
@@ -127,7 +127,7 @@ class SlabTest {
     }
 
     @Test
-    void freeLargeBlocksGoBackToTheSystemWhileOthersKeepTheirSpan() {
+    void freeLargeBlocksOfAPartlyUsedSpanAreReturnedToTheOs() {
         int bytes = 18 << 10;
         var cache = slab.openCache();
         var kept = new ArrayList<Block>();
@@ -148,7 +148,7 @@ class SlabTest {
     }
 
     @Test
-    void largePiecesAreCountedAndReused() {
+    void largeAllocationsAreCountedAndReused() {
         var cache = slab.openCache();
         long first = cache.allocate(1_000_000);
         assertEquals(SizeClass.roundUp(1_000_000), slab.exactUsedBytes());
@@ -193,7 +193,7 @@ class SlabTest {
 
     /// With best fit, each round would leave a hole that is just too small for the large pieces.
     @Test
-    void addressesBetweenSmallPiecesAreReused() {
+    void gapsBetweenSmallAllocationsAreReused() {
         long small = SizeClass.BLOCK_BYTES_MAX + 1;
         long large = 48 << 20;
         long larger = 64 << 20;
@@ -249,20 +249,20 @@ class SlabTest {
     }
 
     @Test
-    void containsOnlyItsOwnAddresses() {
+    void slabContainsOnlyItsOwnAddresses() {
         var cache = slab.openCache();
         long small = cache.allocate(8);
         long large = cache.allocate(10_000_000);
-        assertTrue(slab.contains(small));
-        assertTrue(slab.contains(large));
-        assertTrue(slab.contains(large + 9_999_000));
-        assertFalse(slab.contains(0));
-        assertFalse(slab.contains(-8));
-        assertFalse(slab.contains(large - (1 << 20)));
+        assertTrue(slab.isSafeToRead(small));
+        assertTrue(slab.isSafeToRead(large));
+        assertTrue(slab.isSafeToRead(large + 9_999_000));
+        assertFalse(slab.isSafeToRead(0));
+        assertFalse(slab.isSafeToRead(-8));
+        assertFalse(slab.isSafeToRead(large - (1 << 20)));
     }
 
     @Test
-    void largePieceIsNeverCountedAsWaste() {
+    void largeAllocationIsNeverCountedAsWaste() {
         var changes = CompletableFuture.runAsync(() -> {
             var cache = slab.openCache();
             for (int i = 0; i < 10_000; i++) {

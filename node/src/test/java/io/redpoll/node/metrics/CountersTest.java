@@ -18,9 +18,9 @@ class CountersTest {
     @Test
     void numberOfErrorCodesIsLimited() {
         for (int i = 1; i <= 1000; i++) {
-            counters.error("E" + i);
+            counters.countErrorReply("E" + i);
         }
-        counters.error("E1");
+        counters.countErrorReply("E1");
         assertEquals(128, counters.errorsByCode().size());
         assertEquals(2, errorsOf("E1"));
         assertEquals(1, errorsOf("E127"));
@@ -31,15 +31,15 @@ class CountersTest {
 
     @Test
     void longErrorCodeIsTruncated() {
-        counters.error("E".repeat(1_000_000));
-        counters.error("E".repeat(1_000_001));
+        counters.countErrorReply("E".repeat(1_000_000));
+        counters.countErrorReply("E".repeat(1_000_001));
         assertEquals(2, errorsOf("E".repeat(64)));
     }
 
     @Test
     void errorCodeIsNotTruncatedInsideACharacter() {
         var start = "E".repeat(63) + Character.toString(0x1F600);
-        counters.error(start + "more");
+        counters.countErrorReply(start + "more");
         assertEquals(1, errorsOf(start));
     }
 

@@ -43,7 +43,7 @@ class HotKeysTest {
                 List.of("key:1 59", "key:2 58", "key:3 57", "key:4 56", "key:5 55"), ranked(found.topKeysByBytes()));
         assertEquals(new Cost(15_000, 285), found.totalCost());
         assertEquals(new Cost(15_000, 285), found.sampledCost());
-        assertEquals(5, found.startedMs());
+        assertEquals(5, found.startedAtMs());
     }
 
     @Test
@@ -100,22 +100,22 @@ class HotKeysTest {
             search.recordKeyCommand(1, 0, List.of(key(1))::get, 1);
         }
         var found = search.results();
-        assertEquals(10_000, found.selectedSlotsCost().ns());
+        assertEquals(10_000, found.selectedSlotsCost().durationNs());
         assertTrue(
-                found.sampledCost().ns() > 700 && found.sampledCost().ns() < 1300,
+                found.sampledCost().durationNs() > 700 && found.sampledCost().durationNs() < 1300,
                 found.sampledCost().toString());
-        assertEquals(List.of("key:1 " + found.sampledCost().ns()), ranked(found.topKeysByTime()));
+        assertEquals(List.of("key:1 " + found.sampledCost().durationNs()), ranked(found.topKeysByTime()));
     }
 
     @Test
-    void searchEndsAfterItsDuration() {
+    void trackingStopsAfterItsDuration() {
         var search = new HotKeys(new Search(true, false, 10, 2, 1, null), 0);
         long now = System.nanoTime();
         assertTrue(search.isRunning(now));
         assertFalse(search.isRunning(now + TimeUnit.SECONDS.toNanos(2)));
         search.recordKeyCommand(1, 1, List.of(key(1))::get, 1);
         assertTrue(search.results().isOver());
-        assertEquals(2000, search.results().tookMs());
+        assertEquals(2000, search.results().durationMs());
         assertEquals(List.of(), search.results().topKeysByTime());
     }
 }

@@ -30,7 +30,7 @@ class LatencyHistogramTest {
         histogram.add(Long.MAX_VALUE, 1);
         assertEquals(2, histogram.totalCount());
         assertEquals(1, histogram.percentileNs(0));
-        assertTrue(histogram.percentileNs(100) >= LatencyHistogram.NS_MAX);
+        assertTrue(histogram.percentileNs(100) >= LatencyHistogram.DURATION_NS_MAX);
     }
 
     @Test
@@ -40,7 +40,7 @@ class LatencyHistogramTest {
         histogram.add(30_000, 2);
         histogram.add(900_000_000, 1);
         Map<Long, Long> seen = new LinkedHashMap<>();
-        histogram.forEachPowerOfTwo(seen::put);
+        histogram.forEachCumulativeBucket(seen::put);
         assertEquals(Map.of(1L, 3L, 33L, 5L, 1_082_130L, 6L), seen);
     }
 

@@ -22,7 +22,7 @@ class RateTest {
     }
 
     @Test
-    void twoSamplesGiveTheirDifference() {
+    void rateIsTheDifferenceOfTwoSamples() {
         sample(1_000);
         sample(1_050);
         assertEquals(500, rate.perSecond());

@@ -78,6 +78,6 @@ class RedisLogFormatterTest {
 
     private static RedisLogFormatter lines(
             RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestamps) {
-        return new RedisLogFormatter(() -> RedisLogFormatter.MASTER, format, timestamps);
+        return new RedisLogFormatter(() -> RedisLogFormatter.ROLE_MASTER, format, timestamps);
     }
 }

@@ -282,7 +282,7 @@ class RdbLoadTest {
                             dropsExpired,
                             checksums,
                             new LoadProgress(NOW_MS, file.length))
-                    .run(_ -> {});
+                    .loadFile(_ -> {});
         }
     }
 
@@ -296,7 +296,7 @@ class RdbLoadTest {
             assertTrue(cut.run());
             rdb.writeTrailer();
             var piece = Objects.requireNonNull(rdb.takePiece());
-            long checksum = Crc64.of(0, piece.memoryAddress(), piece.readableBytes());
+            long checksum = Crc64.update(0, piece.memoryAddress(), piece.readableBytes());
             out.writeBytes(ByteBufUtil.getBytes(piece));
             piece.release();
             for (int i = 0; i < 8; i++) {

@@ -51,7 +51,7 @@ class RdbVisitorTest {
                 @Override
                 public void onEntry(RdbFile.Entry entry) {
                     try {
-                        digests.put(new String(entry.key(), StandardCharsets.US_ASCII), entry.digest());
+                        digests.put(new String(entry.key(), StandardCharsets.US_ASCII), entry.valueDigest());
                     } catch (IOException e) {
                         throw new AssertionError(e);
                     }

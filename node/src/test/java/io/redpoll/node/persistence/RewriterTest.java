@@ -184,7 +184,7 @@ class RewriterTest {
     void promotionWaitsForAReload() throws Exception {
         var snapshots = new SnapshotStarter(keyspace, journal.file());
         var promotion =
-                Thread.ofPlatform().unstarted(() -> snapshots.runExclusively(() -> journal.begin(2, "sentinel")));
+                Thread.ofPlatform().unstarted(() -> snapshots.runExclusively(() -> journal.beginEpoch(2, "sentinel")));
         try (var recovery = recovery()) {
             recovery.start((_, _) -> {});
             write();
@@ -341,7 +341,7 @@ class RewriterTest {
     private long write() {
         var payload = Slice.of("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n");
         long end = journal.append(0, Frame.NO_SLOT, 0, payload.address(), payload.length());
-        Await.until("the record is written", () -> journal.file().written() >= end);
+        Await.until("the record is written", () -> journal.file().writtenPosition() >= end);
         return end;
     }
 

@@ -24,16 +24,16 @@ class PendingTableTest {
             }
             try (var reader = new RdbReader(memory.address(), memory.byteSize());
                     var table = new PendingTable(reader)) {
-                assertTrue(table.readList());
+                assertTrue(table.readPendingEntries());
                 for (int i = count; i > 0; i--) {
                     assertFalse(table.isAllAssigned());
-                    assertFalse(table.assignEntry(new StreamId(2L * i + 1, 0)));
-                    assertTrue(table.assignEntry(new StreamId(2L * i, 0)));
-                    assertEquals(3L * i, table.deliveredMs());
-                    assertEquals(i, table.deliveries());
-                    assertFalse(table.assignEntry(new StreamId(2L * i, 0)));
+                    assertFalse(table.tryAssignToConsumer(new StreamId(2L * i + 1, 0)));
+                    assertTrue(table.tryAssignToConsumer(new StreamId(2L * i, 0)));
+                    assertEquals(3L * i, table.deliveredAtMs());
+                    assertEquals(i, table.deliveryCount());
+                    assertFalse(table.tryAssignToConsumer(new StreamId(2L * i, 0)));
                 }
-                assertFalse(table.assignEntry(new StreamId(1, 0)));
+                assertFalse(table.tryAssignToConsumer(new StreamId(1, 0)));
                 assertTrue(table.isAllAssigned());
                 assertTrue(reader.isAtEnd());
             }

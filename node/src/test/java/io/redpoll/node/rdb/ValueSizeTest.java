@@ -26,7 +26,7 @@ class ValueSizeTest {
     void stringsOfOneCommandCountTogether() {
         var longest = new Slice().point(0, Slice.VALUE_BYTES_MAX);
         List<Consumer<ValueSize>> elements = List.of(
-                size -> size.onField(longest, longest, Strings.NO_EXPIRY),
+                size -> size.onHashField(longest, longest, Strings.NO_EXPIRY),
                 size -> size.onStreamEntry(StreamId.MAX, _ -> longest, 1),
                 size -> {
                     size.onConsumerGroup(longest, StreamId.MIN, 0);
@@ -47,7 +47,7 @@ class ValueSizeTest {
     /// The ids are far from each other, and the long texts just miss a size class.
     @ParameterizedTest
     @ValueSource(strings = {"XADD k #000000000000000-9000000000000000000 a b", "XADD k * LONG# b", "SADD k LONG#"})
-    void estimateCoversTheStoredValue(String write) throws Exception {
+    void estimateIsAtLeastTheStoredSize(String write) throws Exception {
         try (var node = TestServers.start();
                 var client = new RespClient(node.port());
                 var arena = Arena.ofConfined()) {

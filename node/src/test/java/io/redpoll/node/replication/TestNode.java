@@ -255,7 +255,7 @@ public final class TestNode implements AutoCloseable {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         } catch (ConfigFileException e) {
-            throw new IllegalArgumentException(e.report(), e);
+            throw new IllegalArgumentException(e.fullReport(), e);
         }
     }
 

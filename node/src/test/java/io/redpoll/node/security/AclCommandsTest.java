@@ -354,8 +354,8 @@ class AclCommandsTest {
     void rewrittenConfigurationHasTheUsers(@TempDir Path directory) throws Exception {
         var file = Files.writeString(directory.resolve("redis.conf"), "user a on nopass ~* &* +@all\n");
         var config = NodeDirectives.read(List.of(file.toString()));
-        config.addBeforeRewriteTask(
-                () -> AclConfig.recordUsers(config, List.of(List.of("a", "off", "#12"), List.of("b", "(~x", "+get)"))));
+        config.addBeforeRewriteTask(() -> AclConfig.storeUsersForRewrite(
+                config, List.of(List.of("a", "off", "#12"), List.of("b", "(~x", "+get)"))));
         config.rewrite();
         var lines = Files.readString(file).lines().filter(line -> line.startsWith("user "));
         assertEquals(List.of("user a off \"#12\"", "user b (~x +get)"), lines.toList());

@@ -54,7 +54,7 @@ final class TestStore implements AutoCloseable {
         try {
             config.encodings(EncodingConfig.of(NodeDirectives.read(words)));
         } catch (ConfigFileException e) {
-            throw new IllegalArgumentException(e.report(), e);
+            throw new IllegalArgumentException(e.fullReport(), e);
         }
     }
 

@@ -91,7 +91,7 @@ public record SentinelConfig(
 
     /// `bind`: addresses to listen on; empty for all.
     public List<String> bindAddresses() {
-        return server().hasDefaultBind() ? List.of() : server().bind();
+        return server().hasDefaultBind() ? List.of() : server().bindAddresses();
     }
 
     /// `requirepass`; empty for none.

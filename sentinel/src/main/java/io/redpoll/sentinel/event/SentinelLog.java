@@ -37,7 +37,7 @@ public final class SentinelLog implements EventLogger {
 
     private static Formatter newFormatter(
             RedisLogFormatter.Format format, RedisLogFormatter.TimestampFormat timestamps) {
-        return new RedisLogFormatter(() -> RedisLogFormatter.SENTINEL, format, timestamps);
+        return new RedisLogFormatter(() -> RedisLogFormatter.ROLE_SENTINEL, format, timestamps);
     }
 
     @Override

@@ -41,7 +41,8 @@ final class OpenAccessWarning implements StateListener {
     }
 
     private boolean listensOnlyLocally() {
-        return config.server().bind().stream().allMatch(host -> host.matches("-?(127\\.[0-9.]+|::1|localhost)"));
+        return config.server().bindAddresses().stream()
+                .allMatch(host -> host.matches("-?(127\\.[0-9.]+|::1|localhost)"));
     }
 
     @Override

@@ -124,7 +124,7 @@ public final class SentinelRespServer implements AutoCloseable {
                         HELLO_INFO,
                         config::mainPort,
                         this::listeners,
-                        config.process().supervised(),
+                        config.process().supervisionMode(),
                         directives.file()),
                 new ClientsSection(sessions, limits, null, null),
                 new StatsSection(new Counters(), sessions, accounts.aclLog(), pubSubChannels),

@@ -193,8 +193,8 @@ class SentinelFileTest {
 
     private void assertWrong(String line, String reason) {
         var wrong = assertThrows(ConfigFileException.class, () -> read("dir /tmp\n" + line + "\n"));
-        assertTrue(wrong.report().contains("at line 2"), wrong.report());
-        assertTrue(wrong.report().contains(reason), wrong.report());
+        assertTrue(wrong.fullReport().contains("at line 2"), wrong.fullReport());
+        assertTrue(wrong.fullReport().contains(reason), wrong.fullReport());
     }
 
     private SentinelConfig read(String text, String... options) throws IOException, ConfigFileException {

@@ -331,7 +331,7 @@ final class CommandStream implements Runnable {
                 freeMemory();
                 if (hasAppended) {
                     sendPending();
-                } else if (journalReader.isLost()) {
+                } else if (journalReader.hasLostPosition()) {
                     end("the journal was reset, or the replica is too slow");
                 } else {
                     journalReader.awaitAppend(IDLE_WAIT_NS, () -> !queuedCommands.isEmpty());
@@ -366,9 +366,9 @@ final class CommandStream implements Runnable {
     private synchronized void copyRecords() {
         long from = journalReader.position();
         long address = journalReader.polledAddress();
-        for (int at = 0; at < journalReader.polledBytes() && !isEnded; at += Frame.size(address + at)) {
+        for (int at = 0; at < journalReader.polledBytes() && !isEnded; at += Frame.totalBytes(address + at)) {
             startJoiningReplicas(from + at);
-            recordText.write(address + at, sink);
+            recordText.writeAsCommands(address + at, sink);
             trackLargestRecord(Frame.payloadLength(address + at));
         }
         journalPosition = journalReader.endPosition();
@@ -386,7 +386,7 @@ final class CommandStream implements Runnable {
     /// Frees the pieces that are not needed any more. If memory is short, disconnects slow replicas.
     private void freeMemory() {
         freeSentPieces(0);
-        boolean isGraceOver = backlogLimits.isGraceOver(clock.nowNs());
+        boolean isGraceOver = backlogLimits.isLargeRecordGraceOver(clock.nowNs());
         long lagMax = backlogLimits.lagBytesMax();
         if (lagMax == Long.MAX_VALUE) {
             return;
@@ -418,7 +418,7 @@ final class CommandStream implements Runnable {
             if (each.position <= at) {
                 joiningReplicas.remove(each);
                 replicas.add(each.replica);
-                recordText.begin();
+                recordText.resetSelectedDb();
                 each.replica.begin(new Cursor(lastPiece, lastPiece.bytes.writerIndex()));
             }
         }

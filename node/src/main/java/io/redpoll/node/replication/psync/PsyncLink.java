@@ -445,7 +445,7 @@ final class PsyncLink implements MasterLink {
         return () -> {
             var journal = data.journal();
             journal.resetTo(journal.end(), EpochTable.EMPTY);
-            journal.begin(newEpoch, coordinator);
+            journal.beginEpoch(newEpoch, coordinator);
             epoch = newEpoch;
         };
     }

@@ -140,7 +140,7 @@ public final class PsyncReplicas implements AutoCloseable {
     /// Called at the moment of a snapshot, under all slot locks: the replica gets the stream from here on.
     void joinStream(PsyncReplica replica) {
         var journal = data.journal();
-        journal.activate();
+        journal.startRecording();
         var current = stream;
         if (current != null && current.addReplica(replica, journal.end())) {
             return;

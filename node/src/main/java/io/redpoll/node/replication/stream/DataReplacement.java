@@ -184,7 +184,7 @@ public final class DataReplacement {
     }
 
     private @Nullable Rewrite beginRewrite() {
-        data.journal().activate();
+        data.journal().startRecording();
         var writer = data.recovery().appendOnlyFile().writer();
         return writer == null ? null : rewriter.beginAtReplacement(writer);
     }

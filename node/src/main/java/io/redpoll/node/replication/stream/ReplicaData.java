@@ -145,7 +145,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     private void checkFrames(long address, int length) {
         Frame.requireWholeFrames(address, length);
         try {
-            for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
+            for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
                 if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
                     recordCheck.check(frame);
                 }
@@ -162,7 +162,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                 applier = appliers.forJournal(data.keyspace());
                 applier.deferInvalidations();
             }
-            for (long frame = address; frame < address + length; frame += Frame.size(frame)) {
+            for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
                 if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
                     applier.apply(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }

@@ -79,11 +79,11 @@ final class AddressList {
     /// Moves a list without its pages and blocks, if it is in a region that is being emptied.
     static long move(BlockMover mover, long list) {
         if (!isPaged(list)) {
-            return list == 0 ? 0 : mover.move(list, bytes(list));
+            return list == 0 ? 0 : mover.moveIfNeeded(list, bytes(list));
         }
         Memory.putLong(list + PAGES_OFFSET, move(mover, pages(list)));
         Memory.putLong(list + PAGE_STARTS_OFFSET, move(mover, pageStarts(list)));
-        return mover.move(list, PAGED_HEADER_BYTES);
+        return mover.moveIfNeeded(list, PAGED_HEADER_BYTES);
     }
 
     /// Like [#move(BlockMover, long)], for the block at an index and its page. Returns the address of the block.
@@ -92,7 +92,7 @@ final class AddressList {
             int page = pageOf(list, index);
             setPage(list, page, move(mover, page(list, page)));
         }
-        long moved = mover.move(at(list, index), blockBytes);
+        long moved = mover.moveIfNeeded(at(list, index), blockBytes);
         Memory.putLong(cellAddress(list, index), moved);
         return moved;
     }

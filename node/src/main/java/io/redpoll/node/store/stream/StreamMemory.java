@@ -166,7 +166,7 @@ public final class StreamMemory {
     /// Changes the size of a block and keeps its content, as far as it fits. Returns the new block, or the same one if
     /// the size does not change.
     static long resizeBlock(SlabCache cache, long chunk, long oldBytes, long newBytes) {
-        if (SizeClass.of(oldBytes) == SizeClass.of(newBytes)) {
+        if (SizeClass.forBytes(oldBytes) == SizeClass.forBytes(newBytes)) {
             return chunk;
         }
         long resized = cache.allocate(newBytes);

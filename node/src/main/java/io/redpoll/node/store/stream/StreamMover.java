@@ -73,7 +73,8 @@ public final class StreamMover {
         chunks = tree.move(mover, chunks, rank);
         StreamRoot.setChunks(root, chunks);
         for (tree.seekRank(chunks, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
-            replaceItem(chunks, cursor.item(), mover.move(cursor.item(), StreamChunk.blockBytes(cursor.item())));
+            replaceItem(
+                    chunks, cursor.item(), mover.moveIfNeeded(cursor.item(), StreamChunk.blockBytes(cursor.item())));
         }
     }
 
@@ -121,7 +122,7 @@ public final class StreamMover {
     private void movePendingRecords(long consumerPendingRoot, long groupPendingRoot) {
         for (tree.seekRank(consumerPendingRoot, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
             long record = cursor.item();
-            long moved = mover.move(record, PendingEntries.RECORD_BYTES);
+            long moved = mover.moveIfNeeded(record, PendingEntries.RECORD_BYTES);
             replaceItem(consumerPendingRoot, record, moved);
             replaceItem(groupPendingRoot, record, moved);
         }
@@ -129,7 +130,7 @@ public final class StreamMover {
 
     /// Returns whether there may be more after the mover has seen `seenBlocksMax` blocks.
     private boolean moveProducers(long root, long seenBlocksMax) {
-        long block = mover.move(StreamRoot.producersBlock(root), StreamProducers.BYTES);
+        long block = mover.moveIfNeeded(StreamRoot.producersBlock(root), StreamProducers.BYTES);
         StreamRoot.setProducersBlock(root, block);
         long list = AddressList.move(mover, Memory.getLong(block + StreamProducers.PRODUCER_LIST_OFFSET));
         Memory.putLong(block + StreamProducers.PRODUCER_LIST_OFFSET, list);

@@ -131,7 +131,7 @@ public class CountedTree {
     ///
     /// @return the new root; [#rankAfterMove()] then returns the first rank of the next leaf
     public long move(BlockMover mover, long root, long rank) {
-        long top = mover.move(root, TreeNode.bytes(root));
+        long top = mover.moveIfNeeded(root, TreeNode.bytes(root));
         long node = top;
         long left = rank;
         while (TreeNode.level(node) > 0) {

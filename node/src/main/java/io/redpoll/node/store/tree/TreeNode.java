@@ -105,7 +105,7 @@ final class TreeNode {
     /// Moves an inner node's child to another block, and returns its new address.
     static long moveChild(BlockMover mover, long node, int index) {
         long child = child(node, index);
-        long moved = mover.move(child, bytes(child));
+        long moved = mover.moveIfNeeded(child, bytes(child));
         if (moved != child) {
             Memory.putLong(entry(node, index) + keyBytes(node) + ITEM_BYTES, moved);
             if (next(moved) != 0) {
