@@ -85,7 +85,7 @@ final class ClusterParts implements AutoCloseable {
                 state, replication.announcedNode, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
         var sentinels = new SentinelHosting(
                 controlLink, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
-        keyspace.retainSlots(slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
+        keyspace.exemptSlotsFromRemoval(slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
         staleKeyCleaner = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
         slotReceiver = new SlotReceiver(
                 state,
@@ -97,7 +97,8 @@ final class ClusterParts implements AutoCloseable {
                 controlLink::applyMapAndWait,
                 member::isCrashSafe);
         returningSlotGuard = new ReturningSlotGuard(state, peers, keyspace, slotReceiver::deleteStaleCopies);
-        var ownShard = new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.size(0) > 0);
+        var ownShard =
+                new ClusterMeetService.OwnShard(member::shardId, member::isMaster, () -> keyspace.keyCount(0) > 0);
         meetService = new ClusterMeetService(state, controlLink, sentinels, peers, returningSlotGuard, ownShard);
         failoverReadiness = new FailoverReadiness(state, peers, member::isSyncedWith, MonotonicClock.SYSTEM);
         slotOwnership = new SlotOwnership(

@@ -70,7 +70,7 @@ final class DispatchParts implements AutoCloseable {
             LongSupplier monitorOutputBytesMax) {
         pauses = new Pauses(state, keyspace.locks(), keyWaits::resumeAll);
         longCommands = new LongCommands(state, pauses);
-        keyspace.onLongLockHold(() -> longCommands.begin(false)::end);
+        keyspace.setLongLockHoldListener(() -> longCommands.begin(false)::end);
         commandLogs = new CommandLogs(clock, audit);
         monitors = new Monitors(clock, monitorOutputBytesMax);
         evictions = new Evictions(state, keyspace, commandLogs.latencyEvents);

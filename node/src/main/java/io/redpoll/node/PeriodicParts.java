@@ -32,7 +32,7 @@ final class PeriodicParts implements AutoCloseable {
         var member = replication.member;
         var control = cluster == null ? null : cluster.controlLink();
         LongSupplier operations = () -> core.counters().sumOverLoops(loop -> loop.processedCommands)
-                + core.keyspace().changes();
+                + core.keyspace().changeCount();
         blockingTasks = new PeriodicTasks(blockingTimer, operations);
         blockingTasks.add(persistence.rewriter()::requestIfDue);
         blockingTasks.add(persistence.saver()::beginIfDue);

@@ -155,7 +155,7 @@ public final class ChangeNotifier {
     private void reportKeyState(Slice key, int database) {
         assert keyspace.locks().isLocked(key.slot()) : "a change is reported after its slot was unlocked";
         var access = reader();
-        access.begin(database, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
         boolean exists = access.keys().exists(key);
         for (var observer : registeredObservers) {
             if (exists) {

@@ -36,7 +36,7 @@ public final class KeyspaceObservers {
         this.notifications = notifications;
         this.blockedClients = blockedClients;
         this.registeredObservers = List.copyOf(registeredObservers);
-        keyspace.onLoad(this::reportLoad);
+        keyspace.setLoadListener(this::reportLoad);
     }
 
     public Watches watches() {
@@ -91,7 +91,7 @@ public final class KeyspaceObservers {
         reader.setMarksKeysUsed(false);
         try {
             for (int database = 0; database < keyspace.databaseCount(); database++) {
-                if (keyspace.size(database) > 0) {
+                if (keyspace.keyCount(database) > 0) {
                     reportKeys(database, observer, scanner, reader);
                 }
             }
@@ -102,8 +102,8 @@ public final class KeyspaceObservers {
     }
 
     private static void reportKeys(int database, KeyspaceObserver observer, Access scanner, Access reader) {
-        scanner.begin(database, Access.BEFORE_ANY_EXPIRY);
-        reader.begin(database, Access.BEFORE_ANY_EXPIRY);
+        scanner.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
+        reader.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             scanner.keys()
                     .visitKeysInSlot(slot, Integer.MAX_VALUE, (key, _) -> observer.keyLoaded(database, key, reader));

@@ -136,7 +136,7 @@ public final class ClusterCommands implements Family {
     /// Replies with the number of keys.
     void countkeysinslot(Call call) {
         requireSlotMap();
-        call.reply().integer(keyspace.size(KEY_COUNT_DB, parseSlotArgument(call, 2)));
+        call.reply().integer(keyspace.keyCount(KEY_COUNT_DB, parseSlotArgument(call, 2)));
     }
 
     final Command clusterGetkeysinslot = runs("cluster|getkeysinslot slot:integer count:integer", STALE)
@@ -155,7 +155,7 @@ public final class ClusterCommands implements Family {
         }
         int max = (int) Math.min(requested, Integer.MAX_VALUE);
         int mark = call.reply().size();
-        call.expectWork(Math.min(max, keyspace.size(KEY_COUNT_DB, slot)));
+        call.expectWork(Math.min(max, keyspace.keyCount(KEY_COUNT_DB, slot)));
         call.control().runWithSlotLocked(call, slot, () -> {
             int shown = call.keys()
                     .visitKeysInSlot(slot, max, (key, type) -> call.reply().bulk(key));

@@ -92,7 +92,7 @@ public final class ReturningSlotGuard {
         var slots = state.slotMap();
         return slots.stateOf(slot) != SlotState.MOVED_AWAY
                 && slots.stateOf(slot) != SlotState.IMPORTING_ATOMICALLY
-                && keyspace.size(DATABASE, slot) > 0;
+                && keyspace.keyCount(DATABASE, slot) > 0;
     }
 
     /// Deletes all old copies that this node has.
@@ -101,13 +101,13 @@ public final class ReturningSlotGuard {
     /// @return null if the node is empty now, otherwise an error message
     public @Nullable String deleteAllLocalCopies(String otherKeysError) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (state.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0) {
+            if (state.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.keyCount(DATABASE, slot) > 0) {
                 var failure = deleteLocalCopies.apply(slot);
                 if (failure != null) {
                     return failure;
                 }
             }
         }
-        return keyspace.size(DATABASE) == 0 ? null : otherKeysError;
+        return keyspace.keyCount(DATABASE) == 0 ? null : otherKeysError;
     }
 }

@@ -164,7 +164,7 @@ public final class SlotCommands implements Family {
     private record Figure(String name, IntToLongFunction valueOfSlot) {}
 
     private List<Figure> availableMetrics() {
-        var keys = new Figure("key-count", slot -> keyspace.size(DATABASE, slot));
+        var keys = new Figure("key-count", slot -> keyspace.keyCount(DATABASE, slot));
         if (!showsCost.getAsBoolean()) {
             return List.of(keys);
         }

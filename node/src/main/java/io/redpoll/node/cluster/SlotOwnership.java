@@ -152,7 +152,7 @@ public final class SlotOwnership {
             return "a command locks it. Try again.";
         }
         try {
-            if ((keyspace.size(DATABASE, slot) > 0 && hasKeysLeft(slot)) || hasKeysInTransit.test(slot)) {
+            if ((keyspace.keyCount(DATABASE, slot) > 0 && hasKeysLeft(slot)) || hasKeysInTransit.test(slot)) {
                 return "I still hold keys for this hash slot.";
             }
             state.markMovingSlotEmpty(move);
@@ -165,7 +165,7 @@ public final class SlotOwnership {
     private boolean hasKeysLeft(int slot) {
         var access = keyspace.openAccess();
         try {
-            access.begin(DATABASE, clock.nowMs());
+            access.beginCommand(DATABASE, clock.nowMs());
             return access.keys().visitKeysInSlot(slot, 1, (key, type) -> {}) > 0;
         } finally {
             access.close();

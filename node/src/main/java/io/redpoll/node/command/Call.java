@@ -344,9 +344,9 @@ public final class Call implements Arguments, CommandMemory.Owner {
         return data().sets();
     }
 
-    /// See [Access#otherSets()].
+    /// See [Access#secondSetsView()].
     public Sets otherSets() {
-        return data().otherSets();
+        return data().secondSetsView();
     }
 
     public Streams streams() {

@@ -124,7 +124,7 @@ public final class CommandMemory {
             return;
         }
         if (call.cannotBeRefused()) {
-            call.data().requireReplicaHeap(bytes);
+            call.data().requireHeapForMasterCommand(bytes);
         } else {
             reserveWithRetries(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
         }
@@ -186,7 +186,7 @@ public final class CommandMemory {
     public void requireRoomForBuffer(long bytes, long totalBytes) {
         if (call.cannotBeRefused()) {
             awaitRoom(bytes);
-            call.data().requireUnswappedRoom(bytes);
+            call.data().requireRoomForBuffers(bytes);
         } else {
             call.session().requireOffHeapRoom(totalBytes);
             if (MemoryCeiling.isAboveLimitWith(totalBytes)) {

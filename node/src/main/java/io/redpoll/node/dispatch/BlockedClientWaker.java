@@ -238,11 +238,11 @@ final class BlockedClientWaker {
 
     /// Whether a blocked client's command is running on an event loop, and can start again on a worker thread.
     boolean canMoveToWorker() {
-        return isServing && !heldSlots.waitsWithoutTimeout() && access.changes() == 0;
+        return isServing && !heldSlots.waitsWithoutTimeout() && access.changeCount() == 0;
     }
 
     private int selectedKeyType(int db, long nowMs) {
-        access.begin(db, nowMs);
+        access.beginCommand(db, nowMs);
         access.setReadCommand(false);
         access.setReadsRemoveExpiredKeys((state.restrictions() & Admission.CHANGES_STOPPED_MASK) == 0);
         return access.keys().type(key);

@@ -68,7 +68,7 @@ final class CommandJournaller {
             var record = call.journalRecord();
             // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
             // it asks for a full resynchronization.
-            boolean fits = !call.cannotBeRefused() || call.data().tryReplicaRoom(2L * record.size());
+            boolean fits = !call.cannotBeRefused() || call.data().tryMakeRoomForMasterData(2L * record.size());
             return fits ? appendAndClear(db, slot, call.recordedCommandCount(), record) : 0;
         }
         return address == 0 || call.command().isRenamed()

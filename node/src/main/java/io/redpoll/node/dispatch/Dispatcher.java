@@ -315,7 +315,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (count > batchFirstKeys.length) {
             growBatchArrays(count);
         }
-        access.begin(session.db(), nowMs);
+        access.beginCommand(session.db(), nowMs);
         int prefetchCount = 0;
         for (int i = 0; i < count; i++) {
             batchCommands[i] = commandOf(session, requests, i);
@@ -608,7 +608,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         var session = call.session();
         boolean isMemoryShort = isMemoryShort(session);
         if (command.group() == Group.SCRIPTING) {
-            if (keyspace.isOverLimit()) {
+            if (keyspace.isOverEvictionLimit()) {
                 requireRoomForEvents();
             }
         } else if (batchStartedAtNs - evictionFailedAtNs < EVICTION_RETRY_NS && command.isRead && !isMemoryShort) {
@@ -628,14 +628,14 @@ public final class Dispatcher implements Runner, ClientLoop {
     void makeRoom(boolean grows, Session session) {
         hasRoom = true;
         boolean isMemoryShort = isMemoryShort(session);
-        if (!keyspace.isOverLimit() && !isMemoryShort) {
+        if (!keyspace.isOverEvictionLimit() && !isMemoryShort) {
             return;
         }
         if (grows) {
             requireRoomForEvents();
         }
         heldSlots.release();
-        access.begin(0, nowMs);
+        access.beginCommand(0, nowMs);
         boolean hasEvicted = evictions.makeRoom(access);
         if (!hasEvicted) {
             evictionFailedAtNs = batchStartedAtNs;
@@ -647,8 +647,8 @@ public final class Dispatcher implements Runner, ClientLoop {
             if (isMemoryShort) {
                 memoryBackPressure.holdBackUnlessTimedOut();
             }
-            if (!hasEvicted && access.slotAwaitedByEviction() >= 0) {
-                heldSlots.lockOnly(access.slotAwaitedByEviction()); // holds the command back until that slot is free
+            if (!hasEvicted && access.slotBlockingEviction() >= 0) {
+                heldSlots.lockOnly(access.slotBlockingEviction()); // holds the command back until that slot is free
                 throw Route.LOCK_IS_TAKEN;
             }
             throw longCommands.areAllSlotsHeld() && !session.isOffloaded()

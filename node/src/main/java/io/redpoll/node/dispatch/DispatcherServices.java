@@ -109,7 +109,7 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public boolean isBelowCeiling(long moreBytes) {
-        return !keyspace.wouldExceedCeiling(keyspace.commandCeilingBytes(), moreBytes);
+        return !keyspace.wouldExceedCeiling(keyspace.commandMemoryCeilingBytes(), moreBytes);
     }
 
     @Override
@@ -162,7 +162,7 @@ final class DispatcherServices implements DispatchControl {
             timer.leaveNested(entered, null);
             access.setHoldsAllLocks(isTransaction && heldSlots.holdsAll());
             // The script's changes are already in the journal; the call itself changed nothing.
-            access.begin(session.db(), dispatcher.nowMs());
+            access.beginCommand(session.db(), dispatcher.nowMs());
             if (!isTransaction) {
                 long position = journaller.endGroup();
                 if (position > 0) {
@@ -262,7 +262,7 @@ final class DispatcherServices implements DispatchControl {
     }
 
     private boolean keyExists(int database, Slice key) {
-        access.begin(database, dispatcher.nowMs());
+        access.beginCommand(database, dispatcher.nowMs());
         return access.keys().encodingName(key) != null;
     }
 }

@@ -30,7 +30,7 @@ public final class Evictions {
 
     /// Like [#makeRoom(Access)], but not for a write: called after the limit was lowered.
     boolean evictToLimit(Access access) {
-        return runEviction(() -> keyspace.evictExactly(access));
+        return runEviction(() -> keyspace.evictUntilStrictlyWithinLimit(access));
     }
 
     private boolean runEviction(BooleanSupplier eviction) {

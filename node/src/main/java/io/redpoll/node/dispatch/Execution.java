@@ -57,7 +57,7 @@ final class Execution implements KeyChangeListener {
     /// The length of the names of the expired keys and fields that the running command has removed.
     private long removedNameBytes;
 
-    /// The [ceiling][Keyspace#commandCeilingBytes()] of the last transaction or script that began.
+    /// The [ceiling][Keyspace#commandMemoryCeilingBytes()] of the last transaction or script that began.
     private long groupCeilingBytes = Long.MAX_VALUE;
 
     /// The size of the data at that time.
@@ -117,7 +117,7 @@ final class Execution implements KeyChangeListener {
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
     void beginGroup() {
         journaller.beginGroup();
-        groupCeilingBytes = keyspace.commandCeilingBytes();
+        groupCeilingBytes = keyspace.commandMemoryCeilingBytes();
         usedBytesAtGroupStart = keyspace.usedMemory();
     }
 
@@ -126,7 +126,7 @@ final class Execution implements KeyChangeListener {
         try {
             journaller.requireRoom(call);
         } catch (CommandException tooLong) {
-            access.refuseIfReplicating(); // skipping the command would leave the replica different
+            access.refuseIfApplyingMasterData(); // skipping the command would leave the replica different
             throw tooLong;
         }
         if (call.command().has(Flag.GROWS)
@@ -163,7 +163,7 @@ final class Execution implements KeyChangeListener {
         if (session.options().isImportSource() && !call.isFromServer()) {
             access.beginImportCommand(session.db());
         } else {
-            access.begin(session.db(), session.options().isImportSource() ? Access.BEFORE_ANY_EXPIRY : nowMs);
+            access.beginCommand(session.db(), session.options().isImportSource() ? Access.BEFORE_ANY_EXPIRY : nowMs);
         }
         access.setReportsChanges(notifier.isAnyObserverActive() || waits.isActive());
         access.setReadCommand(command.isRead);
@@ -198,7 +198,7 @@ final class Execution implements KeyChangeListener {
             ArgumentMemory.reserve(call, requestBytes);
             handler.run(call);
         } catch (OffloadException restart) {
-            assert access.changes() == 0 : command + " has changed data and is to begin again";
+            assert access.changeCount() == 0 : command + " has changed data and is to begin again";
             throw restart;
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
             failure = HandlerErrors.of(command, e);
@@ -221,7 +221,7 @@ final class Execution implements KeyChangeListener {
             }
         }
         boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL && command.hasKeys();
-        if (command.isWrite && (access.changes() > 0 || hasNonKeyChange || mayHaveDamagedKeys)) {
+        if (command.isWrite && (access.changeCount() > 0 || hasNonKeyChange || mayHaveDamagedKeys)) {
             hasNonKeyChange = false;
             long position = failure == null || call.isRecordComplete()
                     ? journaller.recordCall(call, session.db(), slot, requestAddress, requestBytes)
@@ -291,7 +291,7 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void beforeSlowExpiryWork() {
-        if (runningCall != null && access.changes() == 0) {
+        if (runningCall != null && access.changeCount() == 0) {
             runningCall.expectWork(Long.MAX_VALUE);
         }
     }
@@ -309,7 +309,7 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void beforeCopy(long bytes) {
-        if (runningCall != null && access.changes() == 0) {
+        if (runningCall != null && access.changeCount() == 0) {
             runningCall.expectBytes(bytes);
             runningCall.memory().reserve(bytes);
         }
@@ -317,7 +317,7 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void beforeResultGrows(long bytes, long laterBytes) {
-        if (runningCall != null && access.changes() == 0) {
+        if (runningCall != null && access.changeCount() == 0) {
             runningCall.memory().requireRoomForResult(bytes, laterBytes);
         }
     }

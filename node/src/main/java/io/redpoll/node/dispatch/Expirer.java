@@ -159,7 +159,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                 latencyEvents.recordIfSlow("expire-cycle", tookNs);
                 evictIfOverLimit(access);
                 notifier.invalidator().endBatch();
-                return keyspace.isExpiryBehind(access) || isBehind();
+                return keyspace.hasExpiryBacklog(access) || isBehind();
             }
             return false;
         } finally {
@@ -177,7 +177,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     private void evictIfOverLimit(Access access) {
         long nowNs = monotonicClock.nowNs();
         if (!isMemoryShort || nowNs - lastEvictionAtNs >= EVICTION_RETRY_NS) {
-            access.begin(0, clock.nowMs());
+            access.beginCommand(0, clock.nowMs());
             isMemoryShort = !evictions.evictToLimit(access);
             lastEvictionAtNs = nowNs;
         }

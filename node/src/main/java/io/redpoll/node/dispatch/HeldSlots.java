@@ -168,7 +168,7 @@ public final class HeldSlots {
                 slot++;
                 continue;
             }
-            locks.unlockBelow(slot);
+            locks.unlockSlotsBelow(slot);
             if (!awaitAfterBackingOff()) {
                 throw lockFailureError();
             }

@@ -156,7 +156,7 @@ public final class InternalClient implements AutoCloseable {
     ///
     /// @return the number of keys; if it is 0, nothing was written
     public int writeUnlink(int database, int slot) {
-        if (keyspace.size(database, slot) == 0) {
+        if (keyspace.keyCount(database, slot) == 0) {
             return 0;
         }
         int start = commandBuffer.size();
@@ -165,7 +165,7 @@ public final class InternalClient implements AutoCloseable {
         var access = dispatcher.access();
         keyspace.locks().lock(slot);
         try {
-            access.begin(database, Access.BEFORE_ANY_EXPIRY);
+            access.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
             access.setReadsRemoveExpiredKeys(false);
             access.keys().visitKeysInSlot(slot, UNLINK_KEYS_MAX, (key, type) -> {
                 if (commandBuffer.size() - start < UNLINK_BYTES_MAX) {

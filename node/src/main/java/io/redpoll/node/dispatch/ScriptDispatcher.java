@@ -102,7 +102,9 @@ final class ScriptDispatcher implements ScriptCalls {
         this.router = router;
         this.handoff = handoff;
         this.session = Session.forScripts(
-                new RespWriter(ByteBufAllocator.DEFAULT), () -> scriptMayMove && mayRestart(), access::tryReplicaRoom);
+                new RespWriter(ByteBufAllocator.DEFAULT),
+                () -> scriptMayMove && mayRestart(),
+                access::tryMakeRoomForMasterData);
     }
 
     /// Begins a script. Its time is measured from now on. Either the locks of its declared keys or all locks are held.
@@ -244,7 +246,7 @@ final class ScriptDispatcher implements ScriptCalls {
         try {
             dispatcher.runInScript(session, command, current, Dispatcher.slotOf(command, current));
         } catch (CommandException e) {
-            hasWritten |= command.isWrite && (access.changes() > 0 || e == CommandException.REPLY_ABOVE_LIMIT);
+            hasWritten |= command.isWrite && (access.changeCount() > 0 || e == CommandException.REPLY_ABOVE_LIMIT);
             throw e;
         }
         if (command.isRead) {

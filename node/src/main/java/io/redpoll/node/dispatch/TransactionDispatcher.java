@@ -141,7 +141,7 @@ final class TransactionDispatcher {
                 sessionWatches.discardTransaction(session);
                 throw CommandException.execAborted(CommandException.NEEDS_TOO_MUCH_MEMORY);
             }
-            access.requireReplicaHeap(transaction.heapBytes());
+            access.requireHeapForMasterCommand(transaction.heapBytes());
         }
         var bytes = transaction.queue();
         if (bytes != null) {
@@ -262,7 +262,7 @@ final class TransactionDispatcher {
     /// changed something. A script always counts as too much: it may run for any length of time, and holds all
     /// slots meanwhile.
     private boolean isTooSlowForLoop(Session session, int bytes, long nowMs) {
-        access.begin(session.db(), nowMs);
+        access.beginCommand(session.db(), nowMs);
         long steps = bytes / BYTES_PER_STEP;
         for (int i = 0; i < queuedRequests.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
             var command = dispatcher.commandOf(session, queuedRequests, i);

@@ -191,7 +191,7 @@ public final class BitmapCommands implements Family {
             throw CommandException.error("BITOP " + operation + " must be called with at least two source keys.");
         }
         var bitmaps = call.bitmaps();
-        bitmaps.begin();
+        bitmaps.clearSources();
         for (int i = 3; i < call.count(); i++) {
             bitmaps.addSource(call.at(i));
         }

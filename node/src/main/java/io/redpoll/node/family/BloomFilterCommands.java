@@ -216,7 +216,7 @@ public final class BloomFilterCommands implements Family {
         requireMemory(call, expectGrowth(call, layout, itemCount).bitArrayBytes(), 0);
         var values = call.data().moduleValues();
         var filter = BloomFilter.create(values.cache(), layout);
-        values.create(call.at(1), TYPE, filter.rootAddress());
+        values.createKey(call.at(1), TYPE, filter.rootAddress());
         return filter;
     }
 

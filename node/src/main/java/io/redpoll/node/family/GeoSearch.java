@@ -460,7 +460,7 @@ final class GeoSearch {
             if (result.count() > 0) {
                 journal(key, result);
             }
-            call.reply().integer(result.store(key, event));
+            call.reply().integer(result.storeAt(key, event));
         }
     }
 

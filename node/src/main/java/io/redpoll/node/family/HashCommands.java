@@ -198,8 +198,8 @@ public final class HashCommands implements Family {
         call.expectWork(2L * fields.count());
         call.reply().map(fields.count());
         while (fields.next()) {
-            call.reply().bulk(fields.name());
-            call.reply().bulk(fields.value());
+            call.reply().bulk(fields.elementName());
+            call.reply().bulk(fields.fieldValue());
         }
     }
 
@@ -235,7 +235,7 @@ public final class HashCommands implements Family {
         call.expectWork(fields.count());
         call.reply().array(fields.count());
         while (fields.next()) {
-            visitor.visit(fields.name(), fields.value());
+            visitor.visit(fields.elementName(), fields.fieldValue());
         }
     }
 
@@ -329,7 +329,7 @@ public final class HashCommands implements Family {
         if (RandomCount.shouldDrawOneByOne(call, count, hash.count())) {
             int mark = call.reply().size();
             beginFieldsReply(call, (int) count, withValues);
-            try (var drawn = call.setBuilder().begin()) {
+            try (var drawn = call.setBuilder().startEmpty()) {
                 var draws = new DistinctDraws(drawn, count);
                 while (draws.shouldDraw()) {
                     hash.visitRandomField((field, value) -> {
@@ -350,7 +350,7 @@ public final class HashCommands implements Family {
         var all = hash.elements();
         for (int i = 0; all.next(); i++) {
             if (chosen.isChosen(i)) {
-                replyWriter.visit(all.name(), all.value());
+                replyWriter.visit(all.elementName(), all.fieldValue());
             }
         }
     }

@@ -37,16 +37,16 @@ public final class HyperLogLogCommands implements Family {
     void pfadd(Call call) {
         var sketches = call.hyperLogLogs();
         openSketch(call);
-        call.expectWork(sketches.stepsToRaiseRegisters(call.count() - 2));
+        call.expectWork(sketches.estimateRegisterUpdateWork(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             sketches.add(call.at(i));
         }
-        call.reply().integer(sketches.close(call.at(1)) ? 1 : 0);
+        call.reply().integer(sketches.finishAdding(call.at(1)) ? 1 : 0);
         journal(call);
     }
 
     private static void openSketch(Call call) {
-        call.hyperLogLogs().open(call.at(1));
+        call.hyperLogLogs().openForAdding(call.at(1));
         if (call.isFromJournal()) {
             call.hyperLogLogs().useReplaySparseLimit();
         }
@@ -54,7 +54,7 @@ public final class HyperLogLogCommands implements Family {
 
     /// Journals the result as SET if `hll-sparse-max-bytes` has changed it, because string commands can read it.
     private static void journal(Call call) {
-        var value = call.hyperLogLogs().valueToJournal();
+        var value = call.hyperLogLogs().valueIfReplayWouldDiffer();
         if (value != null) {
             StringCommands.journalKeepingExpiry(call, call.at(1), value);
         }
@@ -77,7 +77,7 @@ public final class HyperLogLogCommands implements Family {
             return;
         }
         call.expectWork((long) STEPS_PER_MERGED_KEY * call.count());
-        sketches.begin();
+        sketches.beginUnion();
         for (int i = 1; i < call.count(); i++) {
             sketches.addToUnion(call.at(i), false);
         }
@@ -94,12 +94,12 @@ public final class HyperLogLogCommands implements Family {
     void pfmerge(Call call) {
         var sketches = call.hyperLogLogs();
         call.expectWork((long) STEPS_PER_MERGED_KEY * call.count());
-        sketches.begin();
+        sketches.beginUnion();
         for (int i = 1; i < call.count(); i++) {
             sketches.addToUnion(call.at(i), true);
         }
         openSketch(call);
-        call.expectWork(sketches.stepsToMerge());
+        call.expectWork(sketches.estimateMergeWork());
         sketches.mergeUnionInto(call.at(1));
         journal(call);
         call.reply().ok();
@@ -122,7 +122,7 @@ public final class HyperLogLogCommands implements Family {
         }
         boolean isDense = sketches.isDense(key);
         if (word.is("GETREG")) {
-            sketches.toDense(key);
+            sketches.convertToDense(key);
             call.reply().array(REGISTER_COUNT);
             for (int i = 0; i < REGISTER_COUNT; i++) {
                 call.reply().integer(sketches.denseRegister(key, i));
@@ -135,7 +135,7 @@ public final class HyperLogLogCommands implements Family {
         } else if (word.is("ENCODING")) {
             call.reply().simple(isDense ? "dense" : "sparse");
         } else if (word.is("TODENSE")) {
-            call.reply().integer(sketches.toDense(key) ? 1 : 0);
+            call.reply().integer(sketches.convertToDense(key) ? 1 : 0);
         } else {
             throw CommandException.error("Unknown PFDEBUG subcommand '" + word + "'");
         }

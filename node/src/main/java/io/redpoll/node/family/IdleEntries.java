@@ -48,16 +48,16 @@ final class IdleEntries {
             return;
         }
         for (var pending = untrimmedPendingEntries(stream, group); pending.next(); ) {
-            if (nowMs - pending.deliveredMs() < minIdleMs) {
+            if (nowMs - pending.deliveredAtMs() < minIdleMs) {
                 continue;
             }
             var last = foundEntries.size() < limit ? null : foundEntries.peek();
-            if (last != null && pending.deliveredMs() >= last.deliveredMs) {
+            if (last != null && pending.deliveredAtMs() >= last.deliveredMs) {
                 continue;
             }
             var id = pending.id();
             if (stream.hasEntry(id)) {
-                foundEntries.add(new Idle(id, pending.deliveredMs(), pending.deliveryCount()));
+                foundEntries.add(new Idle(id, pending.deliveredAtMs(), pending.deliveryCount()));
                 if (foundEntries.size() > limit) {
                     foundEntries.poll();
                 }
@@ -74,8 +74,8 @@ final class IdleEntries {
         }
         long fromMs = Long.MAX_VALUE;
         for (var pending = untrimmedPendingEntries(stream, group); pending.next(); ) {
-            if (nowMs - pending.deliveredMs() < minIdleMs) {
-                fromMs = Math.min(fromMs, pending.deliveredMs());
+            if (nowMs - pending.deliveredAtMs() < minIdleMs) {
+                fromMs = Math.min(fromMs, pending.deliveredAtMs());
             } else if (stream.hasEntry(pending.id())) {
                 return true;
             }

@@ -217,7 +217,7 @@ public final class KeyCommands implements Family {
         if (database == call.session().db()) {
             throw SAME_OBJECT;
         }
-        call.reply().integer(call.keys().move(call.at(1), database) ? 1 : 0);
+        call.reply().integer(call.keys().moveToDatabase(call.at(1), database) ? 1 : 0);
     }
 
     final Command swapdb = writes("swapdb index1:integer index2:integer", FAST)

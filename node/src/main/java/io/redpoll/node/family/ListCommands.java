@@ -164,7 +164,7 @@ public final class ListCommands implements Family {
             var popped = list.elementsFrom(atHead ? 0 : list.count() - count);
             int left = count;
             do {
-                bytes += popped.name().length();
+                bytes += popped.elementName().length();
             } while (--left > 0 && popped.next());
             call.expectReply(bytes, count);
         }
@@ -316,7 +316,7 @@ public final class ListCommands implements Family {
         call.reply().array((int) left);
         var elements = list.elementsFrom(first);
         do {
-            call.reply().bulk(elements.name());
+            call.reply().bulk(elements.elementName());
         } while (--left > 0 && elements.next());
     }
 
@@ -462,7 +462,7 @@ public final class ListCommands implements Family {
             return false;
         }
         call.expectReply(list.peek(fromHead).length(), 1);
-        list.move(from, fromHead, to, toHead, call.reply()::bulk);
+        list.moveElement(from, fromHead, to, toHead, call.reply()::bulk);
         return true;
     }
 

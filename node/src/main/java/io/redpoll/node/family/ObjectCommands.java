@@ -83,7 +83,7 @@ public final class ObjectCommands implements Family {
 
     /// Replies with a number from 0 to 255, nil if there is no key.
     void objectFreq(Call call) {
-        int uses = call.keys().frequency(call.at(2));
+        int uses = call.keys().lfuCounter(call.at(2));
         if (uses >= 0 && !isLfuPolicy.getAsBoolean()) {
             throw CommandException.LFU_POLICY_NOT_SELECTED;
         }

@@ -57,7 +57,7 @@ public final class SetAlgebraCommands implements Family {
 
     /// Replies with how many members were stored.
     void sinterstore(Call call) {
-        try (var result = call.setBuilder().begin()) {
+        try (var result = call.setBuilder().startEmpty()) {
             intersect(call, 2, call.count() - 2, result::addAndContinue);
             store(call, result, Event.SINTERSTORE);
         }
@@ -104,11 +104,11 @@ public final class SetAlgebraCommands implements Family {
 
     /// Replies with a set.
     void sunion(Call call) {
-        try (var result = call.setBuilder().begin()) {
+        try (var result = call.setBuilder().startEmpty()) {
             unite(call, 1, result);
             call.reply().set(result.count());
             for (var all = result.elements(); all.next(); ) {
-                call.reply().bulk(all.name());
+                call.reply().bulk(all.elementName());
             }
         }
     }
@@ -121,7 +121,7 @@ public final class SetAlgebraCommands implements Family {
 
     /// Replies with how many members were stored.
     void sunionstore(Call call) {
-        try (var result = call.setBuilder().begin()) {
+        try (var result = call.setBuilder().startEmpty()) {
             unite(call, 2, result);
             store(call, result, Event.SUNIONSTORE);
         }
@@ -153,7 +153,7 @@ public final class SetAlgebraCommands implements Family {
 
     /// Replies with how many members were stored.
     void sdiffstore(Call call) {
-        try (var result = call.setBuilder().begin()) {
+        try (var result = call.setBuilder().startEmpty()) {
             subtract(call, 2, result::addAndContinue);
             store(call, result, Event.SDIFFSTORE);
         }
@@ -169,7 +169,7 @@ public final class SetAlgebraCommands implements Family {
     private static ScoredSources openSets(Call call, int firstKeyIndex, int keyCount) {
         var sets = call.sortedSets().beginSources();
         for (int i = 0; i < keyCount; i++) {
-            sets.addSet(call.at(firstKeyIndex + i), call.command().isWrite);
+            sets.addSetSource(call.at(firstKeyIndex + i), call.command().isWrite);
         }
         return sets;
     }

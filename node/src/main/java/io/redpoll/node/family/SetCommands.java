@@ -128,7 +128,7 @@ public final class SetCommands implements Family {
         call.expectWork(members.count());
         call.reply().set(members.count());
         while (members.next()) {
-            call.reply().bulk(members.name());
+            call.reply().bulk(members.elementName());
         }
     }
 
@@ -231,15 +231,15 @@ public final class SetCommands implements Family {
         int wanted = (int) Math.min(count, set.count());
         call.expectWork((long) STEPS_PER_POPPED_MEMBER * wanted);
         if (wanted < set.count()) {
-            try (var chosen = call.setBuilder().begin()) {
+            try (var chosen = call.setBuilder().startEmpty()) {
                 chooseRandomMembers(call, set, wanted, chosen);
                 replyPoppedMembers(call, wanted, chosen::elements);
                 var journalled = new JournalledElements(call, JournalKeywords.SREM, key, wanted, 1);
                 for (var each = chosen.elements(); each.next(); ) {
-                    journalled.beginElement(each.name()).bulk(each.name());
+                    journalled.beginElement(each.elementName()).bulk(each.elementName());
                 }
                 for (var each = chosen.elements(); each.next(); ) {
-                    set.remove(each.name());
+                    set.remove(each.elementName());
                 }
             }
         } else {
@@ -269,7 +269,7 @@ public final class SetCommands implements Family {
         var all = set.elements();
         for (int i = 0; all.next(); i++) {
             if (choice.isChosen(i)) {
-                chosen.add(all.name());
+                chosen.add(all.elementName());
             }
         }
     }
@@ -278,12 +278,12 @@ public final class SetCommands implements Family {
     private static void replyPoppedMembers(Call call, int count, Supplier<ElementIterator> members) {
         long bytes = 0;
         for (var all = members.get(); all.next(); ) {
-            bytes += all.name().length();
+            bytes += all.elementName().length();
         }
         call.expectReply(bytes, count);
         call.reply().set(count);
         for (var all = members.get(); all.next(); ) {
-            call.reply().bulk(all.name());
+            call.reply().bulk(all.elementName());
         }
     }
 
@@ -326,7 +326,7 @@ public final class SetCommands implements Family {
         if (RandomCount.shouldDrawOneByOne(call, count, set.count())) {
             int mark = call.reply().size();
             call.reply().array((int) count);
-            try (var drawn = call.setBuilder().begin()) {
+            try (var drawn = call.setBuilder().startEmpty()) {
                 var draws = new DistinctDraws(drawn, count);
                 while (draws.shouldDraw()) {
                     var member = set.randomMember();
@@ -346,7 +346,7 @@ public final class SetCommands implements Family {
         var all = set.elements();
         for (int i = 0; all.next(); i++) {
             if (chosen.isChosen(i)) {
-                call.reply().bulk(all.name());
+                call.reply().bulk(all.elementName());
             }
         }
     }

@@ -244,9 +244,10 @@ public final class SortCommands implements Family {
         long patternBytes = call.argumentBytesFrom(2);
         long bytes = 0;
         while (elements.next()) {
-            bytes += (1L + getPatternCount) * elements.name().length() + patternBytes; // each pattern makes a key of it
+            bytes += (1L + getPatternCount) * elements.elementName().length()
+                    + patternBytes; // each pattern makes a key of it
             call.expectBytes(bytes);
-            rows.add(elements.name());
+            rows.add(elements.elementName());
         }
     }
 

@@ -208,7 +208,7 @@ public final class SortedSetAlgebraCommands implements Family {
     private static ScoredSources openSources(Call call, int firstKey, int keyCount, boolean isStored) {
         var sources = call.sortedSets().beginSources();
         for (int i = 0; i < keyCount; i++) {
-            sources.add(call.at(firstKey + i), isStored);
+            sources.addSource(call.at(firstKey + i), isStored);
         }
         return sources;
     }
@@ -228,7 +228,7 @@ public final class SortedSetAlgebraCommands implements Family {
         var wanted = new AlgebraOptions(call, operation, 2, true);
         try (var result = call.sortedSets().beginResult()) {
             wanted.run(result);
-            call.reply().integer(result.store(call.at(1), event));
+            call.reply().integer(result.storeAt(call.at(1), event));
         }
     }
 

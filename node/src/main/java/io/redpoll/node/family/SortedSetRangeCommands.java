@@ -199,7 +199,7 @@ public final class SortedSetRangeCommands implements Family {
                 result.put(set.member(), set.score());
             }
             result.sort();
-            call.reply().integer(result.store(call.at(1), Event.ZRANGESTORE));
+            call.reply().integer(result.storeAt(call.at(1), Event.ZRANGESTORE));
         }
     }
 

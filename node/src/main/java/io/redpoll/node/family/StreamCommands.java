@@ -83,16 +83,16 @@ public final class StreamCommands implements Family {
             }
         }
         id = isOpen ? generateNextId(stream, call.nowMs()) : resolveIdAfterLast(stream, id, isSeqOpen);
-        if (!Streams.isStorable(call::at, idAt + 1, pairs)) {
+        if (!Streams.isEntrySizeAllowed(call::at, idAt + 1, pairs)) {
             throw CommandException.ELEMENTS_TOO_LARGE;
         }
         if (stream.exists()) {
             options.expectTrimWork(call);
         } else {
-            stream.create();
+            stream.createEmptyStream();
         }
         stream.append(id, call::at, idAt + 1, pairs);
-        long trimmedCount = options.hasTrimStrategy() ? stream.trim(options.toStreamTrim(stream.limits())) : 0;
+        long trimmedCount = options.hasTrimStrategy() ? stream.trim(options.toStreamTrim(stream.chunkLimits())) : 0;
         stream.finishChanges(Event.XADD);
         if (trimmedCount > 0) {
             stream.reportEvent(Event.XTRIM);
@@ -179,7 +179,7 @@ public final class StreamCommands implements Family {
         if (stream.openForWrite(call.at(1))) {
             options.expectTrimWork(call);
         }
-        long trimmedCount = stream.trim(options.toStreamTrim(stream.limits()));
+        long trimmedCount = stream.trim(options.toStreamTrim(stream.chunkLimits()));
         stream.finishChanges(Event.XTRIM);
         if (trimmedCount > 0 && options.isApproximate()) {
             var record = call.journalAs(2 + options.journalArgumentCount());
@@ -262,7 +262,7 @@ public final class StreamCommands implements Family {
         call.expectWork(ids.length * stream.lookupSteps());
         int deleted = 0;
         for (var id : ids) {
-            if (stream.delete(id)) {
+            if (stream.deleteEntry(id)) {
                 deleted++;
             }
         }
@@ -311,7 +311,7 @@ public final class StreamCommands implements Family {
         if (references == References.ACKNOWLEDGED && stream.groups().isNeededByAnyGroup(id)) {
             return 2;
         }
-        stream.delete(id);
+        stream.deleteEntry(id);
         if (references == References.DELETE) {
             stream.groups().acknowledgeInAllGroups(id.ms(), id.seq());
         }

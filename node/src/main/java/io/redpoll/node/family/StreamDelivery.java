@@ -107,7 +107,7 @@ final class StreamDelivery {
                 isConsumerNew = true;
             }
             consumer = known;
-            known.setSeenMs(nowMs);
+            known.setSeenTimeMs(nowMs);
         }
         return known;
     }
@@ -150,7 +150,7 @@ final class StreamDelivery {
             replyWithDeliveryInfo(entry, nowMs - pending.deliveredMs(), pending.deliveryCount());
             var id = pending.id();
             stream.groups().recordDelivery(group, reader, id.ms(), id.seq(), nowMs, pending.deliveryCount() + 1);
-            reader.setActiveMs(nowMs);
+            reader.setActiveTimeMs(nowMs);
             journalClaim(id, nowMs, pending.deliveryCount() + 1);
             claimed++;
         }
@@ -178,7 +178,7 @@ final class StreamDelivery {
     private int deliverNewEntries(long count, boolean noAck, boolean showsDelivery) {
         var reader = findOrCreateConsumer();
         if (!noAck) {
-            reader.setActiveMs(nowMs);
+            reader.setActiveTimeMs(nowMs);
         }
         var from = group.lastDeliveredId().next();
         int shown = 0;
@@ -189,9 +189,9 @@ final class StreamDelivery {
             } else {
                 StreamIds.replyEntry(call.reply(), entries);
             }
-            stream.groups().advanceReadPosition(group, entries.ms(), entries.seq());
+            stream.groups().advanceReadPosition(group, entries.idMs(), entries.idSeq());
             if (!noAck) {
-                stream.groups().recordDelivery(group, reader, entries.ms(), entries.seq(), nowMs, 1);
+                stream.groups().recordDelivery(group, reader, entries.idMs(), entries.idSeq(), nowMs, 1);
             }
             shown++;
         }

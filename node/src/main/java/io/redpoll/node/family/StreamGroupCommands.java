@@ -64,7 +64,7 @@ public final class StreamGroupCommands implements Family {
             throw CommandException.BUSY_GROUP;
         }
         if (!stream.exists()) {
-            stream.create();
+            stream.createEmptyStream();
         }
         stream.groups().create(call.at(3), last, read);
         stream.finishChanges(Event.XGROUP_CREATE);

@@ -138,7 +138,7 @@ final class StreamIds {
         reply.array(2 * entry.fieldCount());
         while (entry.nextField()) {
             reply.bulk(entry.fieldName());
-            reply.bulk(entry.value());
+            reply.bulk(entry.fieldValue());
         }
     }
 

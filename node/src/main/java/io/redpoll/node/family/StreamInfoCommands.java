@@ -74,7 +74,7 @@ public final class StreamInfoCommands implements Family {
         reply.integer(content.entriesAdded());
         replyId(reply, "recorded-first-entry-id", stream, content.firstId());
         if (producers != null) {
-            call.expectWork(producers.count());
+            call.expectWork(producers.producerCount());
             replyProducers(reply, producers);
         }
         if (isFull) {
@@ -108,9 +108,9 @@ public final class StreamInfoCommands implements Family {
         reply.bulk("idmp-duration");
         reply.integer(producers.retentionSeconds());
         reply.bulk("idmp-maxsize");
-        reply.integer(producers.idsMax());
+        reply.integer(producers.idsPerProducerMax());
         reply.bulk("pids-tracked");
-        reply.integer(producers.count());
+        reply.integer(producers.producerCount());
         reply.bulk("iids-tracked");
         reply.integer(producers.idCount());
         reply.bulk("iids-added");
@@ -160,9 +160,9 @@ public final class StreamInfoCommands implements Family {
         reply.bulk("name");
         reply.bulk(consumer.name());
         reply.bulk("seen-time");
-        reply.integer(consumer.seenMs());
+        reply.integer(consumer.seenTimeMs());
         reply.bulk("active-time");
-        reply.integer(consumer.activeMs());
+        reply.integer(consumer.activeTimeMs());
         reply.bulk("pel-count");
         reply.integer(consumer.pendingCount());
         reply.bulk("pending");
@@ -178,7 +178,7 @@ public final class StreamInfoCommands implements Family {
             if (withConsumer) {
                 reply.bulk(pending.consumerName());
             }
-            reply.integer(pending.deliveredMs());
+            reply.integer(pending.deliveredAtMs());
             reply.integer(pending.deliveryCount());
             shown++;
         }
@@ -250,9 +250,9 @@ public final class StreamInfoCommands implements Family {
             reply.bulk("pending");
             reply.integer(consumer.pendingCount());
             reply.bulk("idle");
-            reply.integer(Math.max(0, call.nowMs() - consumer.seenMs()));
+            reply.integer(Math.max(0, call.nowMs() - consumer.seenTimeMs()));
             reply.bulk("inactive");
-            reply.integer(consumer.activeMs() < 0 ? -1 : Math.max(0, call.nowMs() - consumer.activeMs()));
+            reply.integer(consumer.activeTimeMs() < 0 ? -1 : Math.max(0, call.nowMs() - consumer.activeTimeMs()));
         }
     }
 

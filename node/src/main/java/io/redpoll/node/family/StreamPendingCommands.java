@@ -75,7 +75,7 @@ public final class StreamPendingCommands implements Family {
             int shown = 0;
             for (long seen = 1; shown < count && pending.next() && !pending.id().isAfter(to); seen++) {
                 call.expectWork(seen);
-                long idleMs = Math.max(0, nowMs - pending.deliveredMs());
+                long idleMs = Math.max(0, nowMs - pending.deliveredAtMs());
                 if (idleMs < minIdleMs) {
                     continue;
                 }
@@ -178,7 +178,7 @@ public final class StreamPendingCommands implements Family {
     /// reads its reply.
     private static void restorePending(Call call, StreamGroup group, StreamDelivery delivery, Claim options) {
         var consumer = delivery.findOrCreateConsumer();
-        consumer.setActiveMs(options.nowMs);
+        consumer.setActiveTimeMs(options.nowMs);
         for (var id : options.ids) {
             call.streams()
                     .groups()
@@ -191,7 +191,7 @@ public final class StreamPendingCommands implements Family {
     private static void removeIfPending(Streams stream, StreamGroup group, StreamDelivery delivery, StreamId id) {
         var pending = stream.groups().findPending(group, id);
         if (pending != null) {
-            removeFromPending(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
+            removeFromPending(stream, group, delivery, id, pending.deliveredAtMs(), pending.deliveryCount());
         }
     }
 
@@ -205,7 +205,7 @@ public final class StreamPendingCommands implements Family {
         long count = 1;
         if (pending != null) {
             count = pending.deliveryCount();
-            if (options.minIdleMs > 0 && options.nowMs - pending.deliveredMs() < options.minIdleMs) {
+            if (options.minIdleMs > 0 && options.nowMs - pending.deliveredAtMs() < options.minIdleMs) {
                 return false;
             }
         }
@@ -228,7 +228,7 @@ public final class StreamPendingCommands implements Family {
             long deliveryCount,
             boolean justId) {
         var consumer = delivery.findOrCreateConsumer();
-        consumer.setActiveMs(stream.nowMs());
+        consumer.setActiveTimeMs(stream.nowMs());
         stream.groups().recordDelivery(group, consumer, id.ms(), id.seq(), deliveredMs, deliveryCount);
         if (justId) {
             call.reply().bulk(stream.idText(id));
@@ -383,10 +383,10 @@ public final class StreamPendingCommands implements Family {
             }
             var id = next;
             if (!stream.hasEntry(id)) {
-                removeFromPending(stream, group, delivery, id, pending.deliveredMs(), pending.deliveryCount());
+                removeFromPending(stream, group, delivery, id, pending.deliveredAtMs(), pending.deliveryCount());
                 deleted.add(id);
                 count--;
-            } else if (nowMs - pending.deliveredMs() >= minIdleMs) {
+            } else if (nowMs - pending.deliveredAtMs() >= minIdleMs) {
                 assignToConsumer(
                         call, stream, group, delivery, id, nowMs, pending.deliveryCount() + (justId ? 0 : 1), justId);
                 shown++;

@@ -59,11 +59,11 @@ public final class StreamProducerCommands implements Family {
         }
         var producers = stream.content().producers();
         if (producers != null) {
-            call.expectWork(producers.count());
+            call.expectWork(producers.producerCount());
             call.expectWork(producers.idCount());
         }
         boolean needsLimits = takesConfiguredLimits(stream);
-        stream.producerIds().configure(seconds, idsMax);
+        stream.producerIds().setRetention(seconds, idsMax);
         if (needsLimits) {
             journalLimits(call);
         }
@@ -150,7 +150,7 @@ public final class StreamProducerCommands implements Family {
         record.bulk("IDMP-DURATION");
         record.bulk(producers.retentionSeconds());
         record.bulk("IDMP-MAXSIZE");
-        record.bulk(producers.idsMax());
+        record.bulk(producers.idsPerProducerMax());
     }
 
     /// The id that IDMPAUTO gives to an entry: a 16-byte hash of its field-value pairs that does not depend on their

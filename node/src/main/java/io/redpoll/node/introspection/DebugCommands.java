@@ -321,6 +321,6 @@ public final class DebugCommands implements Family {
                 .verbatim(
                         "txt",
                         "[Dictionary HT]\n number of elements: %d\n[Expires HT]\n number of elements: %d\n"
-                                .formatted(keyspace.size(number), keyspace.volatileKeyCount(number)));
+                                .formatted(keyspace.keyCount(number), keyspace.volatileKeyCount(number)));
     }
 }

@@ -101,12 +101,12 @@ final class Digest {
     private void mixCollection(ElementIterator value) {
         while (value.next()) {
             switch (value.type()) {
-                case Type.LIST -> mix(value.name());
-                case Type.SET -> xorHashOf(value.name());
+                case Type.LIST -> mix(value.elementName());
+                case Type.SET -> xorHashOf(value.elementName());
                 case Type.HASH -> {
                     var field = new Digest();
-                    field.mix(value.name());
-                    field.mix(value.value());
+                    field.mix(value.elementName());
+                    field.mix(value.fieldValue());
                     if (value.fieldExpiresAtMs() != Strings.NO_EXPIRY) {
                         field.xorHashOf(FIELD_EXPIRY_MARKER);
                     }
@@ -114,7 +114,7 @@ final class Digest {
                 }
                 case Type.SORTED_SET -> {
                     var member = new Digest();
-                    member.mix(value.name());
+                    member.mix(value.elementName());
                     member.mix(formatScore(value.score()));
                     xorHashOf(member);
                 }
@@ -146,7 +146,7 @@ final class Digest {
             mix(entries.idText().toString().replace('-', '.').getBytes(StandardCharsets.US_ASCII));
             while (entries.nextField()) {
                 mix(entries.fieldName());
-                mix(entries.value());
+                mix(entries.fieldValue());
             }
         }
     }

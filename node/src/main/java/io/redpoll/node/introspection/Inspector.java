@@ -22,7 +22,7 @@ final class Inspector {
         var access = readAccess();
         keyspace.locks().lock(key.slot());
         try {
-            access.begin(database, nowMs);
+            access.beginCommand(database, nowMs);
             return function.apply(access);
         } finally {
             keyspace.locks().unlock(key.slot());

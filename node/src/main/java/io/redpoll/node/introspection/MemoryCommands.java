@@ -98,7 +98,7 @@ public final class MemoryCommands implements Family {
         write(statsBeforeDatabases, call);
         int databases = 0; // counted as they are written, because other threads may empty them
         for (int db = 0; db < keyspace.databaseCount(); db++) {
-            if (keyspace.size(db) > 0) {
+            if (keyspace.keyCount(db) > 0) {
                 databases++;
                 call.reply().bulk("db." + db);
                 call.reply().map(3);

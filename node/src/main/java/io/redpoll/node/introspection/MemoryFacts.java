@@ -88,7 +88,7 @@ public final class MemoryFacts {
         long keys = 0;
         long tables = 0;
         for (int db = 0; db < keyspace.databaseCount(); db++) {
-            keys += keyspace.size(db);
+            keys += keyspace.keyCount(db);
             tables += keyspace.tableBytes(db);
         }
         return new Now(

@@ -65,7 +65,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
         var slots = servingState.slotMap();
         try (var sizes = new SlotSizes(keyspace)) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-                long keys = keyspace.size(SlotReceiver.DATABASE, slot);
+                long keys = keyspace.keyCount(SlotReceiver.DATABASE, slot);
                 reply.addKeys(keys); // also for slots of other shards, because OrphanedKeys needs them
                 reply.addBytes(slots.belongsToOwnShard(slot) ? sizes.estimateBytes(slot) : 0);
             }

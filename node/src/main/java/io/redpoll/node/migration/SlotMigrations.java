@@ -388,7 +388,7 @@ public final class SlotMigrations implements AutoCloseable {
             return refusal;
         }
         long keys = batch.stream()
-                .mapToLong(slot -> keyspace.size(SlotReceiver.DATABASE, slot))
+                .mapToLong(slot -> keyspace.keyCount(SlotReceiver.DATABASE, slot))
                 .sum();
         var reason = transfer(batch, migration, limit, channel);
         if (reason == null) {
@@ -420,7 +420,7 @@ public final class SlotMigrations implements AutoCloseable {
                 if (!slots.belongsToOwnShard(slot)) {
                     continue; // another command has moved it
                 }
-                count += keyspace.size(SlotReceiver.DATABASE, slot);
+                count += keyspace.keyCount(SlotReceiver.DATABASE, slot);
                 bytes += bytesMax == Long.MAX_VALUE ? 0 : sizes.estimateBytes(slot);
                 if ((count > BATCH_KEYS_MAX || bytes > bytesMax) && !batch.isEmpty()) {
                     break;

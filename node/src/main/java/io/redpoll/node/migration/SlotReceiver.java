@@ -176,7 +176,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         requested.set(slot);
         awaitEarlierTransfers(requested, servingState.slotMap().version());
         try {
-            if (keyspace.size(DATABASE, slot) > 0) {
+            if (keyspace.keyCount(DATABASE, slot) > 0) {
                 staleKeyCleaner.deleteStaleKeys(slot);
             }
         } catch (TooManyClientsException e) {
@@ -189,7 +189,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return NOT_DURABLE;
         }
         boolean isAnyLeft =
-                servingState.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.size(DATABASE, slot) > 0;
+                servingState.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.keyCount(DATABASE, slot) > 0;
         return masterPeriod == 0 || masterPeriod != servingState.masterGeneration() || isAnyLeft
                 ? "the target cannot delete its old copies of keys in hash slot " + slot + " now, try again"
                 : null;

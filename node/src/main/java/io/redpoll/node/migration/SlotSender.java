@@ -210,7 +210,7 @@ final class SlotSender implements AutoCloseable {
     private LongCommands.Running lockSlot(int slot) {
         var slowCommand = longCommands.begin(false);
         keyspace.locks().forLongCommands().lock(slot);
-        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
         return slowCommand;
     }
 

@@ -18,11 +18,11 @@ final class SlotSizes implements AutoCloseable {
     SlotSizes(Keyspace keyspace) {
         this.keyspace = keyspace;
         this.access = keyspace.openAccess();
-        access.begin(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(SlotReceiver.DATABASE, Access.BEFORE_ANY_EXPIRY);
     }
 
     long estimateBytes(int slot) {
-        if (keyspace.size(SlotReceiver.DATABASE, slot) == 0) {
+        if (keyspace.keyCount(SlotReceiver.DATABASE, slot) == 0) {
             return 0;
         }
         var keys = access.keys();

@@ -51,7 +51,7 @@ public final class StaleKeyCleaner {
     /// The slots with old copies.
     private IntStream slotsWithStaleKeys() {
         var slots = servingState.slotMap();
-        return slots.movedAwaySlots().filter(slot -> keyspace.size(DATABASE, slot) > 0);
+        return slots.movedAwaySlots().filter(slot -> keyspace.keyCount(DATABASE, slot) > 0);
     }
 
     private void deleteAll() {

@@ -76,7 +76,7 @@ public final class DataLoader {
         try (var arena = Arena.ofConfined()) {
             var mapped = disk.map(path, arena);
             long size = mapped.byteSize();
-            long bytes = into.loadLimit().run(() -> loadRdb(path, mapped.address(), size, into, true));
+            long bytes = into.loadLimit().runLoad(() -> loadRdb(path, mapped.address(), size, into, true));
             if (bytes < size) {
                 LOG.log(Level.WARNING, "{0} has {1} bytes after its end, which are ignored", new Object[] {
                     path, Long.toString(size - bytes)
@@ -137,7 +137,7 @@ public final class DataLoader {
 
     /// Replays the append-only file, at the start or while all slots are locked.
     AofLoadResult loadAppendOnlyFile(Keyspace into, Replay.Compaction compaction) throws IOException {
-        return into.loadLimit().run(() -> replay(into, compaction));
+        return into.loadLimit().runLoad(() -> replay(into, compaction));
     }
 
     /// Replays the append-only file while clients use memory, too. So it can fail although the file is valid.

@@ -166,7 +166,7 @@ public final class DumpCommands implements Family {
             call.keys().setIdleSeconds(key, idleSeconds);
         }
         if (frequency >= 0) {
-            call.keys().setFrequency(key, frequency);
+            call.keys().setLfuCounter(key, frequency);
         }
         call.reply().ok();
     }
@@ -197,7 +197,7 @@ public final class DumpCommands implements Family {
             call.expectWork(bytes / BYTES_PER_WORK_STEP);
             call.session().requireOffHeapRoom(bytes);
             call.requireMemory(bytes);
-            var size = new ValueSize(call.streams().limits());
+            var size = new ValueSize(call.streams().chunkLimits());
             if (!reader.readValue(size) || !reader.isAtEnd()) {
                 throw CommandException.BAD_PAYLOAD;
             }

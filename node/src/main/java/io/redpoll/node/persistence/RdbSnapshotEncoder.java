@@ -153,7 +153,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
                 writer.writeLength(keyspace.idleSeconds(mark));
             } else if (savesFrequency) {
                 writer.writeByte(RdbOpcode.LFU_FREQUENCY);
-                writer.writeByte(keyspace.frequency(mark));
+                writer.writeByte(keyspace.lfuCounter(mark));
             }
             recordCount.incrementAndGet();
         }
@@ -195,7 +195,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     /// @param libraries source texts of the libraries of functions
     void begin(String redisVersion, long nowMs, @Nullable Rewrite base, String position, List<byte[]> libraries) {
         for (int i = 0; i < keyCountByDb.length; i++) {
-            keyCountByDb[i] = keyspace.size(i);
+            keyCountByDb[i] = keyspace.keyCount(i);
             volatileKeyCountByDb[i] = keyspace.volatileKeyCount(i);
         }
         overwrittenRecords.forEachPart(part -> part.writer.withVersion(version, nowMs));

@@ -145,7 +145,7 @@ public final class Saver implements AutoCloseable {
 
     /// Called after loading, because loaded data does not count as changed.
     public void onDataLoaded() {
-        changeCountAtLastSave = keyspace.changes();
+        changeCountAtLastSave = keyspace.changeCount();
     }
 
     /// Begins a snapshot if one is due by `save`. Called periodically.
@@ -353,7 +353,7 @@ public final class Saver implements AutoCloseable {
                         .map(SavedPosition::toAuxValue)
                         .orElse("");
                 rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
-                countersAtStart[0] = new Saved(keyspace.changes(), keyspace.flushAllCount());
+                countersAtStart[0] = new Saved(keyspace.changeCount(), keyspace.flushAllCount());
             });
             currentEncoder = rdb;
             currentSnapshot = snapshot;
@@ -625,7 +625,7 @@ public final class Saver implements AutoCloseable {
 
     /// Changes since the last save.
     public long changes() {
-        return keyspace.changes() - changeCountAtLastSave;
+        return keyspace.changeCount() - changeCountAtLastSave;
     }
 
     /// How many keys the current snapshot has written, and how many it has in all; both 0 if there is none.

@@ -57,7 +57,7 @@ final class SnapshotFileWriter {
     boolean run() throws IOException {
         boolean isComplete;
         try {
-            isComplete = snapshot.run(this::writeFullPieces);
+            isComplete = snapshot.saveRemainingRecords(this::writeFullPieces);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {

@@ -52,7 +52,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     ///
     /// @param newExpiryMs a time, or [Strings#NO_EXPIRY]
     public void beginValue(Slice newKey, long newExpiryMs) {
-        access.requireLoadRoom(newKey.length());
+        access.requireRoomUnderLoadLimit(newKey.length());
         key = newKey;
         expiresAtMs = newExpiryMs;
         currentType = Type.NONE;
@@ -90,13 +90,13 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void onString(Slice value) {
-        access.requireLoadRoom(value.length());
+        access.requireRoomUnderLoadLimit(value.length());
         access.strings().set(key, value, expiresAtMs, Event.RESTORE);
     }
 
     @Override
     public void onHashField(Slice field, Slice value, long fieldExpiresAtMs) {
-        access.requireLoadRoom((long) field.length() + value.length());
+        access.requireRoomUnderLoadLimit((long) field.length() + value.length());
         if (beginIfFirstElement(Type.HASH)) {
             access.hashes().openForWrite(key);
         }
@@ -108,7 +108,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void onSetMember(Slice member) {
-        access.requireLoadRoom(member.length());
+        access.requireRoomUnderLoadLimit(member.length());
         if (beginIfFirstElement(Type.SET)) {
             access.sets().openForWrite(key);
         }
@@ -117,7 +117,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void onListElement(Slice element) {
-        access.requireLoadRoom(element.length());
+        access.requireRoomUnderLoadLimit(element.length());
         if (beginIfFirstElement(Type.LIST)) {
             access.lists().openForWrite(key);
         }
@@ -126,7 +126,7 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void onSortedSetMember(Slice member, double score) {
-        access.requireLoadRoom(member.length());
+        access.requireRoomUnderLoadLimit(member.length());
         if (beginIfFirstElement(Type.SORTED_SET)) {
             access.sortedSets().openForWrite(key);
         }
@@ -135,11 +135,11 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void onModuleValue(RdbModuleValue value) throws RdbException {
-        access.requireLoadRoom(value.memoryBytes());
+        access.requireRoomUnderLoadLimit(value.memoryBytes());
         var values = access.moduleValues();
         long root = value.load(values.cache());
         replaceOldValue(value.type().typeCode());
-        values.create(key, value.type(), root);
+        values.createKey(key, value.type(), root);
     }
 
     @Override
@@ -151,13 +151,13 @@ public final class KeyspaceRdbSink implements RdbSink {
     public void onStreamEntry(StreamId id, IntFunction<Slice> words, int pairs) {
         // The append-only file may get the entry as one XADD, whose arguments must fit into the heap at the next start.
         if (2L * pairs + XADD_LEADING_ARGUMENTS > RespLimits.FROM_MASTER.argumentsMax()) {
-            access.refuseIfReplicating();
+            access.refuseIfApplyingMasterData();
         }
         long bytes = 0;
         for (int i = 0; i < 2 * pairs; i++) {
             bytes += words.apply(i).length();
         }
-        access.requireLoadRoom(bytes);
+        access.requireRoomUnderLoadLimit(bytes);
         createStream();
         if (preservesStreamChunks) {
             access.streams().loadEntry(id, words, pairs, chunkFieldNames);
@@ -170,7 +170,7 @@ public final class KeyspaceRdbSink implements RdbSink {
     private void createStream() {
         if (beginIfFirstElement(Type.STREAM)) {
             access.streams().openForWrite(key);
-            access.streams().create();
+            access.streams().createEmptyStream();
         }
     }
 
@@ -184,30 +184,30 @@ public final class KeyspaceRdbSink implements RdbSink {
     @Override
     public void onProducerSettings(int seconds, int idsMax, long added, long duplicates) {
         var ids = access.streams().producerIds();
-        ids.configure(seconds, idsMax);
+        ids.setRetention(seconds, idsMax);
         ids.setCounters(added, duplicates);
     }
 
     @Override
     public void onProducer(Slice name) {
-        access.requireLoadRoom(name.length());
+        access.requireRoomUnderLoadLimit(name.length());
         access.streams().producerIds().openProducer(name);
     }
 
     @Override
     public void onProducerId(Slice id, StreamId entry) {
-        access.requireLoadRoom(id.length());
+        access.requireRoomUnderLoadLimit(id.length());
         access.streams().producerIds().add(id, entry);
     }
 
     @Override
     public void onProducerEnd() {
-        access.streams().producerIds().close();
+        access.streams().producerIds().closeProducer();
     }
 
     @Override
     public void onConsumerGroup(Slice name, StreamId delivered, long read) {
-        access.requireLoadRoom(name.length());
+        access.requireRoomUnderLoadLimit(name.length());
         var stream = access.streams();
         stream.groups()
                 .create(
@@ -219,14 +219,14 @@ public final class KeyspaceRdbSink implements RdbSink {
 
     @Override
     public void onConsumer(Slice name, long seenMs, long activeMs) {
-        access.requireLoadRoom(name.length());
+        access.requireRoomUnderLoadLimit(name.length());
         consumer = access.streams().groups().createConsumer(Objects.requireNonNull(group), name, seenMs);
-        consumer.setActiveMs(activeMs);
+        consumer.setActiveTimeMs(activeMs);
     }
 
     @Override
     public void onPendingEntry(StreamId id, long deliveredMs, long deliveries) {
-        access.requireLoadRoom(0);
+        access.requireRoomUnderLoadLimit(0);
         access.streams()
                 .groups()
                 .recordDelivery(

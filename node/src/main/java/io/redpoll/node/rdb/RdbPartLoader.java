@@ -63,7 +63,7 @@ final class RdbPartLoader implements AutoCloseable {
                 hashes[entry] = key.hash();
                 slots[entry] = key.slot();
             }
-            access.begin(part.database, Access.BEFORE_ANY_EXPIRY);
+            access.beginCommand(part.database, Access.BEFORE_ANY_EXPIRY);
             expiredKeysSkipped = 0;
             emptyKeysSkipped = 0;
             int slotEnd = 0;
@@ -150,7 +150,7 @@ final class RdbPartLoader implements AutoCloseable {
             access.keys().setIdleSeconds(key, idleSeconds);
         }
         if (lfuFrequency >= 0) {
-            access.keys().setFrequency(key, lfuFrequency);
+            access.keys().setLfuCounter(key, lfuFrequency);
         }
     }
 

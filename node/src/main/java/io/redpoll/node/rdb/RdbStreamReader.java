@@ -207,7 +207,7 @@ final class RdbStreamReader implements AutoCloseable {
     }
 
     private void emitEntry(StreamId id, int pairs) throws RdbException {
-        if (!id.isAfter(lastId) || !Streams.isStorable(fieldsAndValues, 0, pairs)) {
+        if (!id.isAfter(lastId) || !Streams.isEntrySizeAllowed(fieldsAndValues, 0, pairs)) {
             throw corruptDataError();
         }
         lastId = id;

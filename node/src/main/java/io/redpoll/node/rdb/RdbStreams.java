@@ -52,10 +52,10 @@ final class RdbStreams {
 
     private static void writeProducers(StreamProducers producers, RdbWriter to) {
         to.writeLength(producers.retentionSeconds());
-        to.writeLength(producers.idsMax());
-        to.writeLength(producers.count());
-        for (int i = 0; i < producers.count(); i++) {
-            to.writeString(producers.name(i));
+        to.writeLength(producers.idsPerProducerMax());
+        to.writeLength(producers.producerCount());
+        for (int i = 0; i < producers.producerCount(); i++) {
+            to.writeString(producers.producerName(i));
             to.writeLength(producers.idCount(i));
             producers.forEachId(i, (producer, id, entry) -> {
                 to.writeString(id);
@@ -72,21 +72,21 @@ final class RdbStreams {
         to.writeLength(group.entriesRead());
         to.writeLength(group.pendingCount());
         for (var pending = group.pendingEntries(); pending.next(); ) {
-            writeRawId(pending.ms(), pending.seq(), to);
-            to.writeLittleEndian(pending.deliveredMs(), 8);
+            writeRawId(pending.idMs(), pending.idSeq(), to);
+            to.writeLittleEndian(pending.deliveredAtMs(), 8);
             to.writeLength(pending.deliveryCount());
         }
         to.writeLength(group.consumerCount());
         for (int i = 0; i < group.consumerCount(); i++) {
             var consumer = group.consumer(i);
             to.writeString(consumer.name());
-            to.writeLittleEndian(consumer.seenMs(), 8);
+            to.writeLittleEndian(consumer.seenTimeMs(), 8);
             if (hasActiveTime) {
-                to.writeLittleEndian(consumer.activeMs(), 8);
+                to.writeLittleEndian(consumer.activeTimeMs(), 8);
             }
             to.writeLength(consumer.pendingCount());
             for (PendingEntries pending = consumer.pendingEntries(); pending.next(); ) {
-                writeRawId(pending.ms(), pending.seq(), to);
+                writeRawId(pending.idMs(), pending.idSeq(), to);
             }
         }
     }

@@ -362,8 +362,8 @@ public final class RdbWriter implements AutoCloseable {
                     writeTypeAndKey(RdbType.HASH);
                     writeLength(value.count());
                     while (value.next()) {
-                        writeString(value.name());
-                        writeString(value.value());
+                        writeString(value.elementName());
+                        writeString(value.fieldValue());
                     }
                 }
             }
@@ -391,7 +391,7 @@ public final class RdbWriter implements AutoCloseable {
                     writeTypeAndKey(RdbType.SORTED_SET_2);
                     writeLength(value.count());
                     while (value.next()) {
-                        writeString(value.name());
+                        writeString(value.elementName());
                         writeLittleEndian(Double.doubleToRawLongBits(value.score()), 8);
                     }
                 }
@@ -413,8 +413,8 @@ public final class RdbWriter implements AutoCloseable {
         writeTypeAndKey(RdbType.HASH_WITH_TTL_VALKEY);
         writeLength(value.count());
         while (value.next()) {
-            writeString(value.name());
-            writeString(value.value());
+            writeString(value.elementName());
+            writeString(value.fieldValue());
             writeLittleEndian(value.fieldExpiresAtMs(), 8);
         }
     }
@@ -429,8 +429,8 @@ public final class RdbWriter implements AutoCloseable {
         writeLength(left);
         while (value.next()) {
             if (!isExpired(value)) {
-                writeString(value.name());
-                writeString(value.value());
+                writeString(value.elementName());
+                writeString(value.fieldValue());
             }
         }
         hashesWithDroppedTtls++;
@@ -449,8 +449,8 @@ public final class RdbWriter implements AutoCloseable {
         while (value.next()) {
             long at = value.fieldExpiresAtMs();
             writeLength(at == Strings.NO_EXPIRY ? 0 : at - value.earliestFieldExpiryMs() + 1);
-            writeString(value.name());
-            writeString(value.value());
+            writeString(value.elementName());
+            writeString(value.fieldValue());
         }
     }
 
@@ -463,7 +463,7 @@ public final class RdbWriter implements AutoCloseable {
         writeTypeAndKey(type);
         writeLength(value.exactCount());
         while (value.next()) {
-            writeString(value.name());
+            writeString(value.elementName());
         }
     }
 

@@ -41,8 +41,8 @@ final class ElementCommandWriter {
     private static void writeHash(Slice key, ElementIterator fields, RespWriter out, Runnable betweenCommands) {
         var batch = new Batch(HSET, key, 2, out, betweenCommands);
         while (fields.next()) {
-            var name = fields.name();
-            var value = fields.value();
+            var name = fields.elementName();
+            var value = fields.fieldValue();
             batch.beginElement((long) name.length() + value.length());
             out.bulk(name);
             out.bulk(value);
@@ -63,7 +63,7 @@ final class ElementCommandWriter {
                 out.bulk(fields.fieldExpiresAtMs());
                 out.bulk(FIELDS);
                 out.bulk(1);
-                out.bulk(fields.name());
+                out.bulk(fields.elementName());
             }
         }
     }
@@ -72,7 +72,7 @@ final class ElementCommandWriter {
             byte[] command, Slice key, ElementIterator members, RespWriter out, Runnable betweenCommands) {
         var batch = new Batch(command, key, 1, out, betweenCommands);
         while (members.next()) {
-            var name = members.name();
+            var name = members.elementName();
             batch.beginElement(name.length());
             out.bulk(name);
         }
@@ -82,9 +82,9 @@ final class ElementCommandWriter {
     private static void writeSortedSet(Slice key, ElementIterator members, RespWriter out, Runnable betweenCommands) {
         var batch = new Batch(ZADD, key, 2, out, betweenCommands);
         while (members.next()) {
-            batch.beginElement(members.name().length());
+            batch.beginElement(members.elementName().length());
             out.real(members.score());
-            out.bulk(members.name());
+            out.bulk(members.elementName());
         }
         batch.endCommand();
     }

@@ -40,7 +40,8 @@ public final class PartialCopy {
     private State state = State.NEW;
     private int type = Type.NONE;
 
-    /// The start of the next part: an offset in a string, or a [position][ElementIterator#limitToPart(long, int)].
+    /// The start of the next part: an offset in a string, or a
+    /// [position][ElementIterator#limitToBatch(long, int)].
     private long nextPartPosition;
 
     /// The number of a list's elements from [#nextPartPosition] on.
@@ -120,7 +121,7 @@ public final class PartialCopy {
             if (type == Type.STREAM && value.count() > 0) {
                 endPart(writeStreamPart(value.stream()), expiresAtMs);
             } else if (type != Type.STREAM && value.packedValue() == null) {
-                nextPartPosition = value.limitToPart(nextPartPosition, partBytes);
+                nextPartPosition = value.limitToBatch(nextPartPosition, partBytes);
                 remainingListElements = value.count() - nextPartPosition;
                 ElementCommandWriter.write(key, value, out, betweenCommands);
                 endPart(nextPartPosition == 0, expiresAtMs);

@@ -38,7 +38,7 @@ final class StreamCommandWriter {
         out.bulk(entries.idText());
         while (entries.nextField()) {
             out.bulk(entries.fieldName());
-            out.bulk(entries.value());
+            out.bulk(entries.fieldValue());
         }
     }
 
@@ -69,8 +69,8 @@ final class StreamCommandWriter {
         out.bulk("IDMP-DURATION");
         out.bulk(producers.retentionSeconds());
         out.bulk("IDMP-MAXSIZE");
-        out.bulk(producers.idsMax());
-        for (int i = 0; i < producers.count(); i++) {
+        out.bulk(producers.idsPerProducerMax());
+        for (int i = 0; i < producers.producerCount(); i++) {
             producers.forEachId(i, (producer, id, entry) -> {
                 betweenCommands.run();
                 out.array(5);
@@ -132,7 +132,7 @@ final class StreamCommandWriter {
         out.bulk(0);
         out.bulk(pending.idText());
         out.bulk("TIME");
-        out.bulk(pending.deliveredMs());
+        out.bulk(pending.deliveredAtMs());
         out.bulk("RETRYCOUNT");
         out.bulk(pending.deliveryCount());
         out.bulk("JUSTID");

@@ -243,7 +243,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             if (!servesClients && command.name.equals("function|load")) {
                 libraries.add(call.at(call.count() - 1));
             } else {
-                access.requireLoadRoom(end - address);
+                access.requireRoomUnderLoadLimit(end - address);
                 lockAndRun(command);
             }
         }
@@ -307,7 +307,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 count++;
             }
         }
-        access.begin(batch.database(first), Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(batch.database(first), Access.BEFORE_ANY_EXPIRY);
         access.prefetch(prefetchedKeys, count);
     }
 
@@ -422,13 +422,13 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private void runHeld(Command command, Handler handler) {
-        access.begin(session.db(), Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(session.db(), Access.BEFORE_ANY_EXPIRY);
         if (MemoryCeiling.PROCESS.isOvercommitted()) {
             handOffLoop();
         }
         call.memory().awaitRoom(0);
         // Clients may have taken the heap while the command waited for its locks.
-        access.requireReplicaHeap((long) CommandMemory.BYTES_PER_ARGUMENT * call.count());
+        access.requireHeapForMasterCommand((long) CommandMemory.BYTES_PER_ARGUMENT * call.count());
         access.setReportsChanges(servesClients && (notifier.isAnyObserverActive() || keyWaits.isActive()));
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
             handOffLoop();
@@ -516,7 +516,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private boolean exists(int database, Slice key) {
-        access.begin(database, access.nowMs());
+        access.beginCommand(database, access.nowMs());
         return access.keys().encodingName(key) != null;
     }
 

@@ -27,7 +27,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         this.finder = finder;
         this.access = access;
         session = Session.forScripts(new RespWriter(UnpooledByteBufAllocator.DEFAULT), () -> false, bytes -> {
-            access.requireUnswappedRoom(bytes); // the exception ends the load, so the command need not be completed
+            access.requireRoomForBuffers(bytes); // the exception ends the load, so the command need not be completed
             return true;
         });
         call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
@@ -64,7 +64,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
             throw CommandException.NOT_ALLOWED_IN_SCRIPT;
         }
         call.begin(session, command, arguments, count);
-        access.begin(session.db(), Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(session.db(), Access.BEFORE_ANY_EXPIRY);
         Applier.run(command, command.handler, call);
     }
 

@@ -112,7 +112,7 @@ public final class Scripts implements AutoCloseable {
         // A load would skip a refused script, and has no clients that take its heap.
         var acceptedQuota = call.isFromServer() && !call.data().isLoading() ? new AcceptedCodeQuota() : null;
         if (acceptedQuota != null) {
-            call.data().requireReplicaHeap(ScriptArguments.heapBytes(call));
+            call.data().requireHeapForMasterCommand(ScriptArguments.heapBytes(call));
         }
         var engine = engines.get();
         var run = body.begin(engine);
@@ -157,7 +157,7 @@ public final class Scripts implements AutoCloseable {
             if (acceptedQuota != null) {
                 acceptedQuota.releaseAll();
                 if (acceptedQuota.hasRefused()) { // the script may have caught that error
-                    call.data().refuseIfReplicating();
+                    call.data().refuseIfApplyingMasterData();
                 }
             }
         }

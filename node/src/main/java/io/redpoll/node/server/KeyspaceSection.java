@@ -20,9 +20,9 @@ public final class KeyspaceSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         for (int db = 0; db < keyspace.databaseCount(); db++) {
-            long keys = keyspace.size(db);
+            long keys = keyspace.keyCount(db);
             if (keys > 0) {
-                long hashesWithFieldExpiry = keyspace.fieldExpiryHashCount(db);
+                long hashesWithFieldExpiry = keyspace.hashesWithExpiringFields(db);
                 // Old monitoring tools do not understand the last field, which Redis has since 7.4.
                 to.line(
                         "db" + db,

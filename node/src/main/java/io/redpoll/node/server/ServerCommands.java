@@ -79,7 +79,7 @@ public final class ServerCommands implements Family {
 
     /// Replies with the count; expired keys that are not yet removed count as well.
     void dbsize(Call call) {
-        call.reply().integer(keyspace.size(call.session().db()));
+        call.reply().integer(keyspace.keyCount(call.session().db()));
     }
 
     final Command flushdb = writes("flushdb [ASYNC|SYNC]")

@@ -134,9 +134,9 @@ public final class StatsSection implements InfoSection {
         }
         var defrag = defragStatistics.get();
         to.line("active_defrag_hits", defrag.blocksMoved())
-                .line("active_defrag_misses", defrag.blocksStayed())
+                .line("active_defrag_misses", defrag.blocksNotMoved())
                 .line("active_defrag_key_hits", defrag.keysMoved())
-                .line("active_defrag_key_misses", defrag.keysStayed())
+                .line("active_defrag_key_misses", defrag.keysNotMoved())
                 .line("total_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.totalNs()))
                 .line("current_active_defrag_time", TimeUnit.NANOSECONDS.toMillis(defrag.roundNs()));
         long commandUs = counters.sumOverLoops(loop -> loop.commandCounters.totalDurationUs());

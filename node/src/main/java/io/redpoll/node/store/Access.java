@@ -28,7 +28,7 @@ public final class Access extends RecordAccess {
     private final SetBuilder setBuilder;
     private final Streams streams;
     private final Sets sets;
-    private final Sets otherSets;
+    private final Sets secondSetsView;
     private final ModuleValues moduleValues = new ModuleValues(this);
     private final Eviction eviction;
     private final Expiry expiry;
@@ -46,7 +46,7 @@ public final class Access extends RecordAccess {
         this.hyperLogLogs = new HyperLogLogs(this, strings);
         this.hashes = new Hashes(this, members, fieldExpiry);
         this.sets = new Sets(this, members);
-        this.otherSets = new Sets(this, members);
+        this.secondSetsView = new Sets(this, members);
         this.setBuilder = new SetBuilder(this, members, sets);
         this.streams = new Streams(this);
         this.keys = new Keys(this, databases.locks());
@@ -77,8 +77,8 @@ public final class Access extends RecordAccess {
     }
 
     /// A second view of sets, for commands that use two sets at the same time: see [#sets()].
-    public Sets otherSets() {
-        return otherSets;
+    public Sets secondSetsView() {
+        return secondSetsView;
     }
 
     public Streams streams() {
@@ -124,19 +124,19 @@ public final class Access extends RecordAccess {
     /// that cannot be refused: their master may have had more time to free those values.
     public void awaitFreeMemory(long bytes) {
         keyspace.reclaimer().awaitRoom(bytes);
-        if (changes() == 0) {
-            requireLoadRoom(bytes);
+        if (changeCount() == 0) {
+            requireRoomUnderLoadLimit(bytes);
         }
     }
 
     /// Throws if this many more bytes would take a load or a replica above its [LoadLimit].
-    public void requireLoadRoom(long bytes) {
+    public void requireRoomUnderLoadLimit(long bytes) {
         keyspace.loadLimit().requireRoom(bytes);
     }
 
     /// Counts a database as used; returns false if it is a new one, and the memory limit allows no more.
     public boolean tryUseDatabase(int number) {
-        return databases.tryUse(number);
+        return databases.tryCreateIfAbsent(number);
     }
 
     /// Whether the node's own files are being loaded into this keyspace.
@@ -145,25 +145,25 @@ public final class Access extends RecordAccess {
     }
 
     /// Throws if a master's data is being applied under a [LoadLimit].
-    public void refuseIfReplicating() {
-        keyspace.loadLimit().refuseIfReplicating();
+    public void refuseIfApplyingMasterData() {
+        keyspace.loadLimit().refuseIfApplyingMasterData();
     }
 
     /// Called before a master's command takes this much heap.
     ///
     /// @throws ReplicaFullException if it does not fit; the replica then needs a full resynchronization
-    public void requireReplicaHeap(long bytes) {
-        keyspace.loadLimit().requireReplicaHeap(bytes);
+    public void requireHeapForMasterCommand(long bytes) {
+        keyspace.loadLimit().requireHeapForMasterCommand(bytes);
     }
 
-    /// See [LoadLimit#tryReplicaRoom(long)].
-    public boolean tryReplicaRoom(long bytes) {
-        return keyspace.loadLimit().tryReplicaRoom(bytes);
+    /// See [LoadLimit#tryMakeRoomForMasterData(long)].
+    public boolean tryMakeRoomForMasterData(long bytes) {
+        return keyspace.loadLimit().tryMakeRoomForMasterData(bytes);
     }
 
-    /// Like [#requireLoadRoom(long)], for memory that is not data.
-    public void requireUnswappedRoom(long bytes) {
-        keyspace.loadLimit().requireUnswappedRoom(bytes);
+    /// Like [#requireRoomUnderLoadLimit(long)], for memory that is not data.
+    public void requireRoomForBuffers(long bytes) {
+        keyspace.loadLimit().requireRoomForBuffers(bytes);
     }
 
     /// Frees the memory blocks that the thread has cached but does not currently need.
@@ -173,7 +173,7 @@ public final class Access extends RecordAccess {
 
     /// Releases the heap memory that a command with very many source keys has allocated.
     public void releaseSourceArrays() {
-        bitmaps.begin();
+        bitmaps.clearSources();
         sortedSets.beginSources();
     }
 
@@ -184,8 +184,8 @@ public final class Access extends RecordAccess {
     }
 
     /// After an eviction has failed: a slot with evictable keys that a slow command had locked; -1 if it met none.
-    public int slotAwaitedByEviction() {
-        return eviction.busySlot();
+    public int slotBlockingEviction() {
+        return eviction.slotLockedBySlowCommand();
     }
 
     Eviction eviction() {

@@ -19,7 +19,7 @@ public enum BitOperation {
     ONE;
 
     /// The result is computed in pieces of this size, which stay in the first-level cache for all sources.
-    private static final int PIECE_BYTES = 8 << 10;
+    private static final int CHUNK_BYTES = 8 << 10;
 
     /// The least number of sources.
     public int sourcesMin() {
@@ -34,8 +34,8 @@ public enum BitOperation {
     /// @param result the address of the result; must not overlap with a source
     /// @param length the length of the result, which is that of the longest source
     void apply(long[] sources, int[] lengths, int count, long result, int length) {
-        for (int from = 0; from < length; from += PIECE_BYTES) {
-            int to = Math.min(length, from + PIECE_BYTES);
+        for (int from = 0; from < length; from += CHUNK_BYTES) {
+            int to = Math.min(length, from + CHUNK_BYTES);
             if (this == ONE) {
                 exactlyOne(sources, lengths, count, result, from, to);
                 continue;

@@ -46,7 +46,7 @@ public final class Bitmaps {
         long address = KeyRecord.valueAddress(record);
         int before = Bits.get(address, offset);
         if (before != bit) {
-            KeyRecord.setKind(record, Strings.EDITED_KIND);
+            KeyRecord.setKind(record, Strings.EDITED_IN_PLACE_KIND);
             Bits.put(address, offset, bit);
             access.reportChange(key, Event.SETBIT);
         }
@@ -62,7 +62,7 @@ public final class Bitmaps {
         if (wasValueExtended) {
             record = extendWithZeros(key, record, needed);
         } else {
-            KeyRecord.setKind(record, Strings.EDITED_KIND);
+            KeyRecord.setKind(record, Strings.EDITED_IN_PLACE_KIND);
         }
         return KeyRecord.value(record, value);
     }
@@ -78,14 +78,14 @@ public final class Bitmaps {
 
     private long extendWithZeros(Slice key, long record, long length) {
         int before = record == 0 ? 0 : KeyRecord.valueLength(record);
-        long grown = record == 0 ? strings.create(key, length) : table.resize(record, length, true);
-        KeyRecord.setKind(grown, Strings.EDITED_KIND);
+        long grown = record == 0 ? strings.create(key, length) : table.resizeValue(record, length, true);
+        KeyRecord.setKind(grown, Strings.EDITED_IN_PLACE_KIND);
         Memory.fill(KeyRecord.valueAddress(grown) + before, length - before, (byte) 0);
         return grown;
     }
 
     /// Clears the list of sources.
-    public void begin() {
+    public void clearSources() {
         sourceCount = 0;
         if (sourceAddresses.length > ScoredSources.REUSED_ARRAY_LENGTH_MAX) {
             sourceAddresses = new long[8];
@@ -125,7 +125,7 @@ public final class Bitmaps {
         long record = access.findForWrite(key);
         if (length == 0) {
             if (record != 0) {
-                table.remove();
+                table.removeFoundRecord();
                 access.reportChange(key, Event.DEL);
             }
             return 0;
@@ -158,8 +158,8 @@ public final class Bitmaps {
     private long replaceValue(Slice key, long record, int length) {
         long replaced = record == 0
                 ? strings.create(key, length)
-                : table.replace(record, key, Type.STRING, length, Strings.NO_EXPIRY);
-        KeyRecord.setKind(replaced, Strings.EDITED_KIND);
+                : table.replaceRecord(record, key, Type.STRING, length, Strings.NO_EXPIRY);
+        KeyRecord.setKind(replaced, Strings.EDITED_IN_PLACE_KIND);
         return KeyRecord.valueAddress(replaced);
     }
 }

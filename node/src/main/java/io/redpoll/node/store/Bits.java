@@ -27,8 +27,8 @@ public final class Bits {
         }
         long at = address + (from >>> 3);
         long last = address + ((to - 1) >>> 3);
-        int head = headMask(from);
-        int tail = tailMask(to);
+        int head = firstByteMask(from);
+        int tail = lastByteMask(to);
         if (at == last) {
             return Integer.bitCount(Memory.getByte(at) & head & tail);
         }
@@ -52,7 +52,7 @@ public final class Bits {
         long flip = bit == 1 ? 0 : -1;
         long at = address + (from >>> 3);
         long last = address + ((to - 1) >>> 3);
-        int mask = headMask(from);
+        int mask = firstByteMask(from);
         while (at < last) {
             int found = (int) (Memory.getByte(at) ^ flip) & mask;
             if (found != 0) {
@@ -67,7 +67,7 @@ public final class Bits {
                 }
             }
         }
-        int found = (int) (Memory.getByte(at) ^ flip) & mask & tailMask(to);
+        int found = (int) (Memory.getByte(at) ^ flip) & mask & lastByteMask(to);
         return found == 0 ? -1 : offsetOfHighestSetBit(address, at, found);
     }
 
@@ -115,12 +115,12 @@ public final class Bits {
     }
 
     /// A mask for the bits of a byte from `from` on.
-    private static int headMask(long from) {
+    private static int firstByteMask(long from) {
         return 0xff >>> (from & 7);
     }
 
     /// A mask for the bits of the last byte before `to`.
-    private static int tailMask(long to) {
+    private static int lastByteMask(long to) {
         return (0xff << (-to & 7)) & 0xff;
     }
 

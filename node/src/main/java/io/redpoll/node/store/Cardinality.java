@@ -15,8 +15,8 @@ final class Cardinality {
     private Cardinality() {}
 
     /// @param histogram the number of registers that have each value (run length), starting with 0
-    static long of(int[] histogram) {
-        double registers = HyperLogLogSketch.REGISTERS;
+    static long estimate(int[] histogram) {
+        double registers = HyperLogLogSketch.REGISTER_COUNT;
         double z = registers * tau((registers - histogram[ZERO_RUN_BITS_MAX + 1]) / registers);
         for (int run = ZERO_RUN_BITS_MAX; run >= 1; run--) {
             z = (z + histogram[run]) * 0.5;

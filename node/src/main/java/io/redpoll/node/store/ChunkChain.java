@@ -31,14 +31,14 @@ final class ChunkChain {
     private static final int CHUNK_COUNT_OFFSET = 24;
 
     /// A chunk shrinks if it is this many times as large as its content. It must exceed 2, because chunks double.
-    private static final int SPARSE_FACTOR = 3;
+    private static final int SHRINK_RATIO = 3;
 
-    /// Replaces [#SPARSE_FACTOR] in LREM if memory is short. Shrinking allocates a new block at once, but freeing the
-    /// old block may return no page to the system.
-    private static final int NEARLY_EMPTY_FACTOR = 16;
+    /// Replaces [#SHRINK_RATIO] in LREM if memory is short. Shrinking allocates a new block at once, but freeing
+    /// the old block may return no page to the system.
+    private static final int LOW_MEMORY_SHRINK_RATIO = 16;
 
     private final SlabCache cache;
-    private long header;
+    private long headerAddress;
     private int chunkBytesMax;
     private int chunkEntriesMax;
 
@@ -57,16 +57,16 @@ final class ChunkChain {
     /// @param chunkBytesMax the maximum size of a chunk, unless it has only one element
     /// @param chunkEntriesMax the maximum number of elements in a chunk
     void open(long header, int chunkBytesMax, int chunkEntriesMax) {
-        this.header = header;
+        this.headerAddress = header;
         this.chunkBytesMax = chunkBytesMax;
         this.chunkEntriesMax = chunkEntriesMax;
     }
 
-    static long head(long header) {
+    static long headChunk(long header) {
         return Memory.getLong(header);
     }
 
-    static long tail(long header) {
+    static long tailChunk(long header) {
         return Memory.getLong(header + TAIL_OFFSET);
     }
 
@@ -79,12 +79,12 @@ final class ChunkChain {
     }
 
     private void addToElementCount(int elements) {
-        Memory.putLong(header + ELEMENT_COUNT_OFFSET, elementCount(header) + elements);
+        Memory.putLong(headerAddress + ELEMENT_COUNT_OFFSET, elementCount(headerAddress) + elements);
     }
 
     void push(boolean atHead, Slice value) {
-        int bytes = Listpack.entryBytes(value);
-        long end = atHead ? head(header) : tail(header);
+        int bytes = Listpack.entryBytesFor(value);
+        long end = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
         if (end == 0) {
             end = link(allocateChunk(bytes, atHead), 0, 0);
         } else if (!hasRoomForEntry(end, bytes)) {
@@ -102,19 +102,19 @@ final class ChunkChain {
             ListChunk.insertFirst(chunk, value);
         } else {
             long listpack = ListChunk.listpack(chunk);
-            Listpack.insert(listpack, Listpack.end(listpack), value);
+            Listpack.insert(listpack, Listpack.entriesEndAddress(listpack), value);
         }
     }
 
     private boolean hasRoomForEntry(long chunk, int entryBytes) {
-        return ListChunk.count(chunk) < chunkEntriesMax
+        return ListChunk.elementCount(chunk) < chunkEntriesMax
                 && ListChunk.usedBytes(chunk) + (long) entryBytes <= chunkBytesMax;
     }
 
     private long allocateChunk(int entryBytes, boolean inFront) {
         long chunk = ListChunk.create(
                 cache, blockBytes(ListChunk.HEADER_BYTES + (long) Listpack.EMPTY_BYTES + entryBytes), inFront);
-        Memory.putInt(header + CHUNK_COUNT_OFFSET, chunkCount(header) + 1);
+        Memory.putInt(headerAddress + CHUNK_COUNT_OFFSET, chunkCount(headerAddress) + 1);
         return chunk;
     }
 
@@ -134,12 +134,12 @@ final class ChunkChain {
     /// Makes the previous chunk point to `first`, and the next one to `last`.
     private void relinkNeighbours(long previous, long next, long first, long last) {
         if (previous == 0) {
-            Memory.putLong(header, first);
+            Memory.putLong(headerAddress, first);
         } else {
             ListChunk.setNext(previous, first);
         }
         if (next == 0) {
-            Memory.putLong(header + TAIL_OFFSET, last);
+            Memory.putLong(headerAddress + TAIL_OFFSET, last);
         } else {
             ListChunk.setPrevious(next, last);
         }
@@ -149,7 +149,7 @@ final class ChunkChain {
         long previous = ListChunk.previous(chunk);
         long next = ListChunk.next(chunk);
         relinkNeighbours(previous, next, next, previous);
-        Memory.putInt(header + CHUNK_COUNT_OFFSET, chunkCount(header) - 1);
+        Memory.putInt(headerAddress + CHUNK_COUNT_OFFSET, chunkCount(headerAddress) - 1);
         ListChunk.free(cache, chunk);
     }
 
@@ -188,7 +188,7 @@ final class ChunkChain {
 
     private long resize(long chunk, int bytes, boolean inFront) {
         long resized = ListChunk.create(cache, bytes, inFront);
-        ListChunk.copy(chunk, resized, inFront);
+        ListChunk.copyContentTo(chunk, resized, inFront);
         relinkNeighbours(ListChunk.previous(chunk), ListChunk.next(chunk), resized, resized);
         ListChunk.free(cache, chunk);
         return resized;
@@ -196,16 +196,16 @@ final class ChunkChain {
 
     /// Removes the first or the last element, which must exist.
     void pop(boolean atHead) {
-        long end = atHead ? head(header) : tail(header);
-        if (ListChunk.count(end) == 1) {
+        long end = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
+        if (ListChunk.elementCount(end) == 1) {
             removeChunk(end);
         } else if (atHead) {
             ListChunk.removeFirst(end, 1);
-            shrinkIfSparse(end, SPARSE_FACTOR);
+            shrinkIfSparse(end, SHRINK_RATIO);
         } else {
             long listpack = ListChunk.listpack(end);
             Listpack.remove(listpack, Listpack.last(listpack), 1);
-            shrinkIfSparse(end, SPARSE_FACTOR);
+            shrinkIfSparse(end, SHRINK_RATIO);
         }
         addToElementCount(-1);
     }
@@ -214,12 +214,12 @@ final class ChunkChain {
     void trim(boolean atHead, long elements) {
         long left = elements;
         while (left > 0) {
-            long end = atHead ? head(header) : tail(header);
-            int count = ListChunk.count(end);
+            long end = atHead ? headChunk(headerAddress) : tailChunk(headerAddress);
+            int count = ListChunk.elementCount(end);
             if (count <= left) {
                 removeChunk(end);
                 left -= count;
-                Memory.putLong(header + ELEMENT_COUNT_OFFSET, elementCount(header) - count);
+                Memory.putLong(headerAddress + ELEMENT_COUNT_OFFSET, elementCount(headerAddress) - count);
                 continue;
             }
             int rest = (int) left;
@@ -245,17 +245,17 @@ final class ChunkChain {
 
     /// Inserts a value before or after an element.
     void insert(ListCursor cursor, boolean after, Slice value) {
-        long chunk = cursor.chunk;
-        long at = after ? cursor.entry + Listpack.bytesOf(cursor.entry) : cursor.entry;
+        long chunk = cursor.chunkAddress;
+        long at = after ? cursor.entryAddress + Listpack.storedEntryBytes(cursor.entryAddress) : cursor.entryAddress;
         insert(chunk, at, value);
         addToElementCount(1);
     }
 
     private void insert(long chunk, long entryAddress, Slice value) {
-        int bytes = Listpack.entryBytes(value);
+        int bytes = Listpack.entryBytesFor(value);
         long listpack = ListChunk.listpack(chunk);
         if (hasRoomForEntry(chunk, bytes)) {
-            boolean isFirst = entryAddress == Listpack.start(listpack);
+            boolean isFirst = entryAddress == Listpack.entriesStartAddress(listpack);
             long offset = entryAddress - listpack;
             long withRoom = ensureRoom(chunk, bytes, isFirst);
             if (isFirst) {
@@ -267,10 +267,10 @@ final class ChunkChain {
         }
         long before = chunk;
         long after = ListChunk.next(chunk);
-        if (entryAddress == Listpack.start(listpack)) {
+        if (entryAddress == Listpack.entriesStartAddress(listpack)) {
             before = ListChunk.previous(chunk);
             after = chunk;
-        } else if (entryAddress != Listpack.end(listpack)) {
+        } else if (entryAddress != Listpack.entriesEndAddress(listpack)) {
             after = split(chunk, entryAddress);
             before = ListChunk.previous(after);
         }
@@ -301,14 +301,16 @@ final class ChunkChain {
 
     /// Replaces the value of an element.
     void set(ListCursor cursor, Slice value) {
-        long chunk = cursor.chunk;
-        int growth = Listpack.entryBytes(value) - Listpack.bytesOf(cursor.entry);
-        if (growth > 0 && ListChunk.count(chunk) > 1 && ListChunk.usedBytes(chunk) + (long) growth > chunkBytesMax) {
-            Listpack.remove(ListChunk.listpack(chunk), cursor.entry, 1);
-            insert(chunk, cursor.entry, value);
+        long chunk = cursor.chunkAddress;
+        int growth = Listpack.entryBytesFor(value) - Listpack.storedEntryBytes(cursor.entryAddress);
+        if (growth > 0
+                && ListChunk.elementCount(chunk) > 1
+                && ListChunk.usedBytes(chunk) + (long) growth > chunkBytesMax) {
+            Listpack.remove(ListChunk.listpack(chunk), cursor.entryAddress, 1);
+            insert(chunk, cursor.entryAddress, value);
             return;
         }
-        long offset = cursor.entry - ListChunk.listpack(chunk);
+        long offset = cursor.entryAddress - ListChunk.listpack(chunk);
         long withRoom = growth > 0 ? ensureRoom(chunk, growth, false) : chunk;
         long listpack = ListChunk.listpack(withRoom);
         Listpack.replace(listpack, listpack + offset, value);
@@ -316,16 +318,16 @@ final class ChunkChain {
         if (ListChunk.blockBytes(merged) > chunkBytesMax) {
             shrinkToFit(merged);
         } else {
-            shrinkIfSparse(merged, SPARSE_FACTOR);
+            shrinkIfSparse(merged, SHRINK_RATIO);
         }
     }
 
     /// Returns the chunk that then has the elements of this one.
     private long mergeWithNeighbours(long chunk) {
         long next = ListChunk.next(chunk);
-        long merged = fitTogether(chunk, next, chunkBytesMax / 2) ? mergeChunks(chunk, next) : chunk;
+        long merged = canMergeChunks(chunk, next, chunkBytesMax / 2) ? mergeChunks(chunk, next) : chunk;
         long previous = ListChunk.previous(merged);
-        return fitTogether(merged, previous, chunkBytesMax / 2) ? mergeChunks(previous, merged) : merged;
+        return canMergeChunks(merged, previous, chunkBytesMax / 2) ? mergeChunks(previous, merged) : merged;
     }
 
     /// Removes at most `countMax` elements of a chunk that are equal to a value. An empty chunk is removed; a small one
@@ -338,7 +340,7 @@ final class ChunkChain {
         int removed = 0;
         long entry = fromHead ? Listpack.first(listpack) : Listpack.last(listpack);
         while (entry != 0 && removed < countMax) {
-            if (!Listpack.equals(entry, wanted)) {
+            if (!Listpack.entryEquals(entry, wanted)) {
                 entry = fromHead ? Listpack.next(entry) : Listpack.previous(listpack, entry);
                 continue;
             }
@@ -347,7 +349,7 @@ final class ChunkChain {
                 removeChunk(chunk);
                 break;
             }
-            if (entry == Listpack.start(listpack)) {
+            if (entry == Listpack.entriesStartAddress(listpack)) {
                 ListChunk.removeFirst(chunk, 1);
                 listpack = ListChunk.listpack(chunk);
                 entry = fromHead ? Listpack.first(listpack) : 0;
@@ -367,25 +369,25 @@ final class ChunkChain {
     void compact(long chunk, boolean withPrevious) {
         boolean isShortOfMemory = MemoryCeiling.PROCESS.isNearCeiling() || MemoryCeiling.PROCESS.isOvercommitted();
         long other = withPrevious ? ListChunk.previous(chunk) : ListChunk.next(chunk);
-        if (fitTogether(chunk, other, chunkBytesMax / (isShortOfMemory ? NEARLY_EMPTY_FACTOR : 2))) {
+        if (canMergeChunks(chunk, other, chunkBytesMax / (isShortOfMemory ? LOW_MEMORY_SHRINK_RATIO : 2))) {
             long joined = withPrevious ? mergeChunks(other, chunk) : mergeChunks(chunk, other);
-            shrinkIfSparse(joined, NEARLY_EMPTY_FACTOR);
+            shrinkIfSparse(joined, LOW_MEMORY_SHRINK_RATIO);
         } else {
-            shrinkIfSparse(chunk, isShortOfMemory ? NEARLY_EMPTY_FACTOR : 1);
+            shrinkIfSparse(chunk, isShortOfMemory ? LOW_MEMORY_SHRINK_RATIO : 1);
         }
     }
 
     /// @param other 0 if there is none
-    private boolean fitTogether(long one, long other, int bytes) {
+    private boolean canMergeChunks(long one, long other, int bytes) {
         return other != 0
                 && (long) ListChunk.usedBytes(one) + ListChunk.usedBytes(other) <= bytes
-                && ListChunk.count(one) + (long) ListChunk.count(other) <= chunkEntriesMax;
+                && ListChunk.elementCount(one) + (long) ListChunk.elementCount(other) <= chunkEntriesMax;
     }
 
     private long mergeChunks(long chunk, long next) {
         long other = ListChunk.listpack(next);
         long joined = ensureRoom(chunk, Listpack.bytes(other) - Listpack.EMPTY_BYTES, false);
-        Listpack.append(ListChunk.listpack(joined), other);
+        Listpack.appendAll(ListChunk.listpack(joined), other);
         removeChunk(next);
         return joined;
     }
@@ -394,8 +396,8 @@ final class ChunkChain {
     ///
     /// @param from how many chunks to skip at the head
     /// @return how many to skip next time; 0 at the end
-    int move(BlockMover mover, int from, int count) {
-        long chunk = head(header);
+    int defragChunks(BlockMover mover, int from, int count) {
+        long chunk = headChunk(headerAddress);
         for (int i = 0; i < from && chunk != 0; i++) {
             chunk = ListChunk.next(chunk);
         }
@@ -411,16 +413,16 @@ final class ChunkChain {
     static long estimateChunkBytes(long header, long samples) {
         long bytes = 0;
         long sampled = 0;
-        for (long chunk = head(header); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
+        for (long chunk = headChunk(header); chunk != 0 && sampled < samples; chunk = ListChunk.next(chunk)) {
             bytes += SizeClass.roundUp(ListChunk.blockBytes(chunk));
             sampled++;
         }
-        return SizeEstimate.of(bytes, sampled, chunkCount(header));
+        return SizeEstimate.extrapolateBytes(bytes, sampled, chunkCount(header));
     }
 
     /// Frees a chain with all its elements.
     static void free(SlabCache cache, long header) {
-        long chunk = head(header);
+        long chunk = headChunk(header);
         while (chunk != 0) {
             long next = ListChunk.next(chunk);
             ListChunk.free(cache, chunk);
@@ -429,9 +431,9 @@ final class ChunkChain {
     }
 
     /// Completes a deep copy: after the bytes of a header were copied, duplicates the chunks that it points to.
-    static void copy(SlabCache cache, long header) {
+    static void copyChunks(SlabCache cache, long header) {
         long last = 0;
-        for (long chunk = head(header); chunk != 0; chunk = ListChunk.next(chunk)) {
+        for (long chunk = headChunk(header); chunk != 0; chunk = ListChunk.next(chunk)) {
             long copy = ListChunk.duplicate(cache, chunk);
             if (last == 0) {
                 Memory.putLong(header, copy);

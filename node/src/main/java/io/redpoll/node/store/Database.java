@@ -10,14 +10,15 @@ final class Database {
 
     /// The average table size for each record in a slot with several segments. A segment is split in two when it is
     /// seven eighths full, so on average two thirds of its 8-byte entries are in use.
-    private static final long SPLIT_SEGMENT_BYTES_PER_RECORD = 12;
+    private static final long AVERAGE_TABLE_BYTES_PER_KEY = 12;
 
     /// The size of the arrays of one database.
     private static final int ARRAY_BYTES = HashSlot.COUNT * (2 * Long.BYTES + 3 * Integer.BYTES);
 
     /// How many databases have their arrays in the heap, where sums over all slots are fastest: 4 with the default
     /// heap. The other databases take memory only for the pages that are written.
-    private static final int HEAP_DATABASES_MAX = Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 4);
+    private static final int ON_HEAP_DATABASES_MAX =
+            Math.clamp(HeapBudget.COMMANDS.bytesMax() / 16 / ARRAY_BYTES, 1, 4);
 
     final int number;
 
@@ -29,7 +30,7 @@ final class Database {
     final SlotCounts volatileKeyCounts;
 
     /// For each slot: number of hashes with fields that expire.
-    final SlotCounts fieldExpiryHashCounts;
+    final SlotCounts hashesWithExpiringFieldsBySlot;
 
     /// For each slot: a lower bound for the expiry times of its keys and of the fields of its hashes.
     final SlotLongs earliest;
@@ -39,21 +40,21 @@ final class Database {
     Database(int number, ExpiryAlarm expiryAlarm) {
         this.number = number;
         this.expiryAlarm = expiryAlarm;
-        boolean isInHeap = number < HEAP_DATABASES_MAX;
+        boolean isInHeap = number < ON_HEAP_DATABASES_MAX;
         tableRoots = new SlotLongs(isInHeap, 0);
         keyCounts = new SlotCounts(isInHeap);
         volatileKeyCounts = new SlotCounts(isInHeap);
-        fieldExpiryHashCounts = new SlotCounts(isInHeap);
+        hashesWithExpiringFieldsBySlot = new SlotCounts(isInHeap);
         earliest = new SlotLongs(isInHeap, ExpiryTime.NEVER);
     }
 
-    long size() {
+    long keyCount() {
         return keyCounts.sum();
     }
 
     /// Whether all keys are gone, but pages that were written for them are not.
     boolean hasUnneededPages() {
-        return tableRoots.hasPages() && size() == 0;
+        return tableRoots.hasOffHeapPages() && keyCount() == 0;
     }
 
     /// Bytes of the tables, without the records. Needs no lock, because it is an estimate: if a slot has several
@@ -63,7 +64,7 @@ final class Database {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             long word = tableRoots.get(slot);
             if (Directory.isDirectory(word)) {
-                bytes += Directory.blockBytes(word) + keyCounts.get(slot) * SPLIT_SEGMENT_BYTES_PER_RECORD;
+                bytes += Directory.blockBytes(word) + keyCounts.get(slot) * AVERAGE_TABLE_BYTES_PER_KEY;
             } else if (word != 0) {
                 bytes += Segment.blockBytes(word);
             }
@@ -80,8 +81,8 @@ final class Database {
         return earliest.min();
     }
 
-    long fieldExpiryHashCount() {
-        return fieldExpiryHashCounts.sum();
+    long hashesWithExpiringFields() {
+        return hashesWithExpiringFieldsBySlot.sum();
     }
 
     /// Empties the database and returns the tables of its non-empty slots. All slots are locked.
@@ -98,11 +99,11 @@ final class Database {
 
     /// A high database releases the arrays that it got by an exchange. Otherwise each load could add to them.
     void clear() {
-        boolean mayUseHeap = number < HEAP_DATABASES_MAX;
+        boolean mayUseHeap = number < ON_HEAP_DATABASES_MAX;
         tableRoots.clear(mayUseHeap);
         keyCounts.clear(mayUseHeap);
         volatileKeyCounts.clear(mayUseHeap);
-        fieldExpiryHashCounts.clear(mayUseHeap);
+        hashesWithExpiringFieldsBySlot.clear(mayUseHeap);
         earliest.clear(mayUseHeap);
     }
 
@@ -117,7 +118,7 @@ final class Database {
         tableRoots.swapWith(other.tableRoots);
         keyCounts.swapWith(other.keyCounts);
         volatileKeyCounts.swapWith(other.volatileKeyCounts);
-        fieldExpiryHashCounts.swapWith(other.fieldExpiryHashCounts);
+        hashesWithExpiringFieldsBySlot.swapWith(other.hashesWithExpiringFieldsBySlot);
         earliest.swapWith(other.earliest);
     }
 }

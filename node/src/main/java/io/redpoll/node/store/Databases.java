@@ -14,23 +14,23 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Safe for use by any thread; what needs a slot's lock says so.
 final class Databases {
-    private static final long PROCESS_LIMIT_BYTES =
+    private static final long PROCESS_MEMORY_LIMIT_BYTES =
             ProcessMemoryLimit.ofProcess().bytes();
 
     /// How many databases clients may use under a memory limit. Even an emptied one keeps about 2 KB of heap and page
     /// tables, which no limit counts.
     private static final long USED_DATABASES_MAX =
-            PROCESS_LIMIT_BYTES == 0 ? Long.MAX_VALUE : PROCESS_LIMIT_BYTES / (128 << 10);
+            PROCESS_MEMORY_LIMIT_BYTES == 0 ? Long.MAX_VALUE : PROCESS_MEMORY_LIMIT_BYTES / (128 << 10);
 
     /// All slots stay locked while this many databases are trimmed.
-    private static final int TRIMMED_DATABASES_MAX = 128;
+    private static final int DATABASES_PER_TRIM_MAX = 128;
 
     private final AtomicReferenceArray<@Nullable Database> databases;
     private final AtomicInteger usedDatabaseCount = new AtomicInteger();
     private final SlotLocks locks = new SlotLocks();
     private final ExpiryAlarm expiryAlarm = new ExpiryAlarm();
 
-    private volatile IntPredicate retainedSlots = slot -> false;
+    private volatile IntPredicate slotsExemptFromRemoval = slot -> false;
     private volatile Supplier<Runnable> longLockHoldListener = () -> () -> {};
 
     // The snapshot in progress. Set with all slot locks held, and read with any one held. It is cleared without a lock
@@ -56,7 +56,7 @@ final class Databases {
     }
 
     /// The database, which is created at its first use.
-    Database get(int number) {
+    Database getOrCreate(int number) {
         var known = databases.get(number);
         if (known != null) {
             return known;
@@ -73,11 +73,11 @@ final class Databases {
     }
 
     /// Creates a database if needed; returns false if it is a new one, and the memory limit allows no more.
-    boolean tryUse(int number) {
+    boolean tryCreateIfAbsent(int number) {
         if (databases.get(number) == null && usedDatabaseCount.get() >= USED_DATABASES_MAX) {
             return false;
         }
-        get(number);
+        getOrCreate(number);
         return true;
     }
 
@@ -88,7 +88,7 @@ final class Databases {
         for (int number = 0; number < count(); number++) {
             var content = other.getIfPresent(number);
             if (content != null) {
-                get(number).takeContentFrom(content);
+                getOrCreate(number).takeContentFrom(content);
             }
         }
         snapshotVersion = Math.max(snapshotVersion, other.snapshotVersion);
@@ -98,12 +98,12 @@ final class Databases {
 
     /// Frees the pages of some databases whose keys were deleted one by one. Does nothing if a slot stays locked. The
     /// caller holds no slot lock.
-    void freePagesOfEmpty() {
+    void trimEmptyDatabases() {
         var emptied = IntStream.range(0, count())
                 .mapToObj(this::getIfPresent)
                 .filter(Objects::nonNull)
                 .filter(Database::hasUnneededPages)
-                .limit(TRIMMED_DATABASES_MAX)
+                .limit(DATABASES_PER_TRIM_MAX)
                 .toList();
         if (emptied.isEmpty()) {
             return;
@@ -117,17 +117,17 @@ final class Databases {
                 emptied.stream().filter(Database::hasUnneededPages).forEach(Database::clear);
             }
         } finally {
-            locks.unlockBelow(locked);
+            locks.unlockSlotsBelow(locked);
         }
     }
 
-    /// See [Keyspace#retainSlots(IntPredicate)].
-    void retainSlots(IntPredicate slots) {
-        retainedSlots = slots;
+    /// See [Keyspace#exemptSlotsFromRemoval(IntPredicate)].
+    void exemptSlotsFromRemoval(IntPredicate slots) {
+        slotsExemptFromRemoval = slots;
     }
 
-    boolean isRetained(int slot) {
-        return retainedSlots.test(slot);
+    boolean isExemptFromRemoval(int slot) {
+        return slotsExemptFromRemoval.test(slot);
     }
 
     /// The snapshot in progress, or null. A slot must be locked.
@@ -168,8 +168,8 @@ final class Databases {
         }
     }
 
-    /// See [Keyspace#onLongLockHold(Supplier)].
-    void onLongLockHold(Supplier<Runnable> listener) {
+    /// See [Keyspace#setLongLockHoldListener(Supplier)].
+    void setLongLockHoldListener(Supplier<Runnable> listener) {
         longLockHoldListener = listener;
     }
 

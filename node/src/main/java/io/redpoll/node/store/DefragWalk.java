@@ -26,32 +26,32 @@ final class DefragWalk {
     private final BlockMover blockMover;
     private final SegmentedHashTable hashTable;
     private final ValueMover valueMover;
-    private final Runnable betweenSteps;
+    private final Runnable betweenStepsTask;
 
     /// Copies of the names of keys with large values. These values are moved later, in several steps.
     private final ArrayDeque<Slice> largeValueKeys = new ArrayDeque<>();
 
     private long keysMoved;
-    private long keysStayed;
+    private long keysNotMoved;
 
     /// @param table the table of the thread's [Access]
     /// @param cache the memory cache of the thread's [Access], from which new blocks are allocated
     /// @param oldBlockCache a second memory cache of the thread, to which the old blocks are freed
-    /// @param betweenSteps called periodically while no lock is held
+    /// @param betweenStepsTask called periodically while no lock is held
     DefragWalk(
             Databases databases,
             KeyTable table,
             SlabCache cache,
             SlabCache oldBlockCache,
             Evacuation evacuation,
-            Runnable betweenSteps) {
+            Runnable betweenStepsTask) {
         this.databases = databases;
         this.table = table;
         this.cache = cache;
         this.blockMover = new BlockMover(cache, oldBlockCache, evacuation);
         this.hashTable = new SegmentedHashTable(cache, record -> 0);
         this.valueMover = new ValueMover(cache, blockMover);
-        this.betweenSteps = betweenSteps;
+        this.betweenStepsTask = betweenStepsTask;
     }
 
     /// Iterates over every database and slot.
@@ -60,9 +60,9 @@ final class DefragWalk {
     void run(BooleanSupplier shouldStop) {
         for (int number = 0; number < databases.count(); number++) {
             if (databases.getIfPresent(number) != null) {
-                table.selectDatabase(databases.get(number));
+                table.selectDatabase(databases.getOrCreate(number));
                 for (int slot = 0; slot < HashSlot.COUNT && !shouldStop.getAsBoolean(); slot++) {
-                    moveSlot(slot, shouldStop);
+                    defragSlot(slot, shouldStop);
                 }
             }
         }
@@ -72,19 +72,19 @@ final class DefragWalk {
         return keysMoved;
     }
 
-    long keysStayed() {
-        return keysStayed;
+    long keysNotMoved() {
+        return keysNotMoved;
     }
 
     long blocksMoved() {
         return blockMover.movedCount();
     }
 
-    long blocksStayed() {
+    long blocksNotMoved() {
         return blockMover.skippedCount();
     }
 
-    private void moveSlot(int slot, BooleanSupplier shouldStop) {
+    private void defragSlot(int slot, BooleanSupplier shouldStop) {
         var database = table.database();
         long position = 0;
         do {
@@ -97,28 +97,28 @@ final class DefragWalk {
                 if (root == 0) {
                     return;
                 }
-                position = hashTable.move(blockMover, root, position, BlockMover.BLOCKS_PER_STEP, this::moveKey);
+                position = hashTable.defrag(blockMover, root, position, BlockMover.BLOCKS_PER_STEP, this::defragKey);
                 database.tableRoots.set(slot, hashTable.root());
             } finally {
                 databases.locks().unlock(slot);
             }
-            betweenSteps.run();
+            betweenStepsTask.run();
             while (!largeValueKeys.isEmpty()) {
                 moveLargeValueInSteps(slot, largeValueKeys.poll(), shouldStop);
             }
         } while (position != 0 && !shouldStop.getAsBoolean());
     }
 
-    private void moveKey(long cell) {
+    private void defragKey(long cell) {
         long record = Segment.record(Memory.getLong(cell));
         long moved = blockMover.moveIfNeeded(record, KeyRecord.allocatedBytes(record));
         if (moved == record) {
-            keysStayed++;
+            keysNotMoved++;
         } else {
             keysMoved++;
             Segment.setEntryRecord(cell, moved);
         }
-        if (!Encoding.isExternal(KeyRecord.encoding(moved))) {
+        if (!Encoding.hasExternalBlocks(KeyRecord.encoding(moved))) {
             return;
         }
         int kind = KeyRecord.kind(moved);
@@ -136,7 +136,7 @@ final class DefragWalk {
     private void moveValueInOneStep(int kind, long value) {
         long position = 0;
         do {
-            position = ExternalValues.move(valueMover, kind, value, position);
+            position = ExternalValues.defrag(valueMover, kind, value, position);
         } while (position != 0);
     }
 
@@ -159,11 +159,11 @@ final class DefragWalk {
                     break;
                 }
                 kind = KeyRecord.kind(record);
-                position = ExternalValues.move(valueMover, kind, KeyRecord.valueAddress(record), position);
+                position = ExternalValues.defrag(valueMover, kind, KeyRecord.valueAddress(record), position);
             } finally {
                 databases.locks().unlock(slot);
             }
-            betweenSteps.run();
+            betweenStepsTask.run();
         } while (position != 0 && !shouldStop.getAsBoolean());
         cache.free(key.address(), key.length());
     }

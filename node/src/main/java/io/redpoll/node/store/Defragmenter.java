@@ -30,10 +30,10 @@ public final class Defragmenter implements AutoCloseable {
 
     /// The most that counts as work before one pause. A longer step has mostly waited, for instance for a slow
     /// command. A pause must be short, because no other thread swaps data out.
-    private static final long COUNTED_WORK_NS_MAX = 2_000_000;
+    private static final long WORK_COUNTED_PER_PAUSE_NS_MAX = 2_000_000;
 
     /// A region is emptied only if less than this share of it is in use.
-    private static final double SPARSE_SHARE_MAX = 0.9;
+    private static final double SPARSE_REGION_USAGE_MAX = 0.9;
 
     private static final long ROUND_BYTES_MIN = 64 << 20;
 
@@ -44,7 +44,7 @@ public final class Defragmenter implements AutoCloseable {
     private static final long WASTE_WITHOUT_CEILING_BYTES_MAX = 256L << 20;
 
     /// A replay keeps empty regions for this long, because filling their pages again is slow.
-    private static final long DISCARD_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long EMPTY_REGION_RETENTION_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     /// After a round that has freed much, a replay goes on for at least this share of the round's time, unless it is
     /// near the ceiling. Otherwise every few commands could cause a walk over all keys.
@@ -67,10 +67,10 @@ public final class Defragmenter implements AutoCloseable {
     private volatile long sleepsUntilNs = System.nanoTime() + ROUND_PAUSE_NS;
 
     /// The wasted bytes after the last round.
-    private volatile long wasteLeftBytes;
+    private volatile long wasteAfterRoundBytes;
 
     /// The same for the rounds of a replay, whose keys the background thread may not see.
-    private volatile long replayWasteLeftBytes;
+    private volatile long wasteAfterReplayRoundBytes;
 
     private long nextReplayRoundAtNs = System.nanoTime();
     private boolean wasReplayRoundWorthwhile;
@@ -82,13 +82,13 @@ public final class Defragmenter implements AutoCloseable {
     ///
     /// @param cpuPercent the share of a processor's time that it may use now; 0 if it is not active
     /// @param blocksMoved number of blocks that were moved
-    /// @param blocksStayed number of blocks that were checked but not moved
+    /// @param blocksNotMoved number of blocks that were checked but not moved
     public record Statistics(
             int cpuPercent,
             long blocksMoved,
-            long blocksStayed,
+            long blocksNotMoved,
             long keysMoved,
-            long keysStayed,
+            long keysNotMoved,
             long totalNs,
             long roundNs) {
         public static final Statistics NONE = new Statistics(0, 0, 0, 0, 0, 0, 0);
@@ -108,11 +108,11 @@ public final class Defragmenter implements AutoCloseable {
         this.slab = slab;
         this.config = config;
         this.releaseCaches = releaseCaches;
-        this.thread = Thread.ofPlatform().name("defrag").daemon().unstarted(this::run);
+        this.thread = Thread.ofPlatform().name("defrag").daemon().unstarted(this::runBackgroundLoop);
     }
 
     public void start() {
-        keyspace.onReplicatedWrite(this::compactIfReplicaLacksMemory);
+        keyspace.setReplicatedWriteListener(this::compactIfReplicaLacksMemory);
         thread.start();
     }
 
@@ -127,13 +127,13 @@ public final class Defragmenter implements AutoCloseable {
     /// Wakes the defragmenter's thread if too much memory is wasted. Called periodically by a thread that also runs
     /// other checks, because every additional thread that polls costs an idle process CPU time.
     public void wakeIfDue() {
-        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wastedBytes());
-        keyspace.evictionLimit().accountForWaste(wasteLeftBytes);
+        wasteAfterRoundBytes = Math.min(wasteAfterRoundBytes, slab.wastedBytes());
+        keyspace.evictionLimit().accountForWaste(wasteAfterRoundBytes);
         boolean hasMoreWaste =
-                slab.wastedBytes() - wasteLeftBytes >= config.defrag().wastedBytesMin();
+                slab.wastedBytes() - wasteAfterRoundBytes >= config.defrag().wastedBytesMin();
         if (isSleeping
                 && (hasMoreWaste || MemoryCeiling.PROCESS.isNearCeiling() || System.nanoTime() - sleepsUntilNs >= 0)
-                && isDue()) {
+                && isRoundDue()) {
             LockSupport.unpark(thread);
         }
     }
@@ -166,23 +166,23 @@ public final class Defragmenter implements AutoCloseable {
     /// For a process without a ceiling. Looks only at some calls, because that takes locks.
     private boolean isMostlyWaste() {
         return ThreadLocalRandom.current().nextInt(CALLS_PER_WASTE_CHECK) == 0
-                && slab.wastedBytes() - replayWasteLeftBytes
+                && slab.wastedBytes() - wasteAfterReplayRoundBytes
                         > Math.max(WASTE_WITHOUT_CEILING_BYTES_MAX, slab.usedBytes());
     }
 
     /// Rounds that free little take at most half of a replay's time.
     private synchronized void compactDuringReplay(Keyspace replayKeyspace, Runnable releaseReplayCaches) {
-        replayWasteLeftBytes = Math.min(replayWasteLeftBytes, slab.wastedBytes());
+        wasteAfterReplayRoundBytes = Math.min(wasteAfterReplayRoundBytes, slab.wastedBytes());
         long beganNs = System.nanoTime();
         boolean mayRun = beganNs - nextReplayRoundAtNs >= 0
                 || (wasReplayRoundWorthwhile && MemoryCeiling.PROCESS.isNearCeiling());
-        if (needsRound(replayWasteLeftBytes) && mayRun) {
+        if (needsRound(wasteAfterReplayRoundBytes) && mayRun) {
             releaseReplayCaches.run();
             wasReplayRoundWorthwhile = runRound(replayKeyspace, true);
             long nowNs = System.nanoTime();
             nextReplayRoundAtNs =
                     nowNs + (long) ((nowNs - beganNs) * (wasReplayRoundWorthwhile ? REPLAY_TIME_SHARE_MIN : 1));
-            replayWasteLeftBytes = slab.wastedBytes();
+            wasteAfterReplayRoundBytes = slab.wastedBytes();
         }
     }
 
@@ -190,24 +190,24 @@ public final class Defragmenter implements AutoCloseable {
     private void compactIfReplicaLacksMemory() {
         var ceiling = MemoryCeiling.PROCESS;
         if (!ceiling.hasRoom(ceiling.bytes() / 4)
-                && hasNewWaste(wasteLeftBytes)
+                && hasNewWaste(wasteAfterRoundBytes)
                 && (ceiling.isNearCeiling()
                         || slab.wastedBytes() > Math.max(ceiling.roomBytes(), slab.usedBytes() / 4))) {
-            compactNewWaste();
+            compactIfWasteHasGrown();
         }
     }
 
-    private synchronized void compactNewWaste() {
-        wasteLeftBytes = Math.min(wasteLeftBytes, slab.wastedBytes());
-        if (needsRound(wasteLeftBytes)) {
+    private synchronized void compactIfWasteHasGrown() {
+        wasteAfterRoundBytes = Math.min(wasteAfterRoundBytes, slab.wastedBytes());
+        if (needsRound(wasteAfterRoundBytes)) {
             runRound();
-            wasteLeftBytes = slab.wastedBytes();
+            wasteAfterRoundBytes = slab.wastedBytes();
         }
     }
 
     /// Empty regions count as waste, but can be returned without a walk over all keys.
     private boolean needsRound(long leftBytes) {
-        if (hasNewWaste(leftBytes) && System.nanoTime() - regionsDiscardedAtNs >= DISCARD_INTERVAL_NS) {
+        if (hasNewWaste(leftBytes) && System.nanoTime() - regionsDiscardedAtNs >= EMPTY_REGION_RETENTION_NS) {
             slab.discardEmptyRegions();
             regionsDiscardedAtNs = System.nanoTime();
         }
@@ -218,7 +218,7 @@ public final class Defragmenter implements AutoCloseable {
         return slab.wastedBytes() - leftBytes >= Math.max(REPLAY_WASTE_BYTES_MIN, slab.usedBytes() / 32);
     }
 
-    private void run() {
+    private void runBackgroundLoop() {
         try {
             while (!isClosed) {
                 isSleeping = true;
@@ -229,10 +229,10 @@ public final class Defragmenter implements AutoCloseable {
                     keyspace.trimEmptyDatabases();
                 }
                 isPurgeRequested = false;
-                while ((isDue() || (isForced && !isClosed)) && runRound()) {
+                while ((isRoundDue() || (isForced && !isClosed)) && runRound()) {
                     backoffFactor = 1;
                 }
-                wasteLeftBytes = slab.wastedBytes();
+                wasteAfterRoundBytes = slab.wastedBytes();
                 sleepsUntilNs = System.nanoTime() + ROUND_PAUSE_NS * backoffFactor;
             }
         } catch (RuntimeException e) {
@@ -240,13 +240,14 @@ public final class Defragmenter implements AutoCloseable {
         }
     }
 
-    private boolean isDue() {
-        return !isClosed && (isUrgent() || config.defrag().shouldDefragment(slab.usedBytes(), slab.reservedBytes()));
+    private boolean isRoundDue() {
+        return !isClosed
+                && (isShortOfMemory() || config.defrag().shouldDefragment(slab.usedBytes(), slab.reservedBytes()));
     }
 
     /// Whether the process has little memory left, or less than is wasted. Defragmentation then runs without pauses,
     /// whatever is configured, because writes would soon be refused.
-    private boolean isUrgent() {
+    private boolean isShortOfMemory() {
         return MemoryCeiling.PROCESS.isNearCeiling() || !MemoryCeiling.PROCESS.hasRoom(slab.wastedBytes());
     }
 
@@ -257,19 +258,19 @@ public final class Defragmenter implements AutoCloseable {
 
     /// @param isForReplay whether a replay waits for it, so that it runs without pauses, whatever is configured
     private synchronized boolean runRound(Keyspace walked, boolean isForReplay) {
-        boolean isUrgent = isForReplay || isUrgent();
+        boolean isUrgent = isForReplay || isShortOfMemory();
         if (isUrgent) {
             slab.discardEmptyRegions();
             NativeHeap.trim();
         }
         releaseCaches.run();
-        var sparse = slab.beginEvacuation(SPARSE_SHARE_MAX, Math.max(ROUND_BYTES_MIN, slab.usedBytes() / 8));
+        var sparse = slab.beginEvacuation(SPARSE_REGION_USAGE_MAX, Math.max(ROUND_BYTES_MIN, slab.usedBytes() / 8));
         boolean worthwhile = sparse != null && runEvacuation(walked, sparse, isForReplay, isUrgent);
         slab.discardEmptyRegions();
         if (!worthwhile && isUrgent) {
             slab.discardFreePages();
         }
-        worthwhile |= !isForReplay && swapOut();
+        worthwhile |= !isForReplay && swapDataToFiles();
         if (!worthwhile) {
             backoffFactor = Math.min(backoffFactor * 2, BACKOFF_FACTOR_MAX);
         }
@@ -277,7 +278,7 @@ public final class Defragmenter implements AutoCloseable {
     }
 
     /// Moves some data into files if the process is at its memory limit; returns whether that emptied regions.
-    private boolean swapOut() {
+    private boolean swapDataToFiles() {
         var resident = slab.beginSwapOut();
         if (resident == null) {
             return false;
@@ -314,20 +315,20 @@ public final class Defragmenter implements AutoCloseable {
     /// Pauses between two steps, to stay below the configured share of the processor.
     private void throttle(long beganNs) {
         long now = System.nanoTime();
-        long worked = Math.min(now - workResumedAtNs, COUNTED_WORK_NS_MAX);
+        long worked = Math.min(now - workResumedAtNs, WORK_COUNTED_PER_PAUSE_NS_MAX);
         if (worked < WORK_SLICE_NS) {
             return;
         }
-        int percent = isUrgent()
+        int percent = isShortOfMemory()
                 ? 100
                 : config.defrag().cpuEffortPercent(slab.usedBytes(), slab.reservedBytes(), config.maxmemoryBytes());
         var before = statistics;
         statistics = new Statistics(
                 percent,
                 before.blocksMoved(),
-                before.blocksStayed(),
+                before.blocksNotMoved(),
                 before.keysMoved(),
-                before.keysStayed(),
+                before.keysNotMoved(),
                 before.totalNs(),
                 now - beganNs);
         LockSupport.parkNanos(this, worked * (100 - percent) / percent);
@@ -340,9 +341,9 @@ public final class Defragmenter implements AutoCloseable {
         statistics = new Statistics(
                 0,
                 before.blocksMoved() + walk.blocksMoved(),
-                before.blocksStayed() + walk.blocksStayed(),
+                before.blocksNotMoved() + walk.blocksNotMoved(),
                 before.keysMoved() + walk.keysMoved(),
-                before.keysStayed() + walk.keysStayed(),
+                before.keysNotMoved() + walk.keysNotMoved(),
                 before.totalNs() + tookNs,
                 0);
     }

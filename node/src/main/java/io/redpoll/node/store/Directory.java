@@ -31,8 +31,8 @@ final class Directory {
     }
 
     /// A directory of two segments.
-    static long create(SlabCache cache, long low, long high) {
-        long address = cache.allocate(bytes(1));
+    static long createWithTwoSegments(SlabCache cache, long low, long high) {
+        long address = cache.allocate(bytesForDepth(1));
         Memory.putLong(address, low);
         Memory.putLong(address + 8, high);
         return encodeWord(address, 1);
@@ -42,7 +42,7 @@ final class Directory {
     static long doubleSize(SlabCache cache, long directory) {
         int depth = depth(directory);
         long from = address(directory);
-        long to = cache.allocate(bytes(depth + 1));
+        long to = cache.allocate(bytesForDepth(depth + 1));
         for (long i = 0; i < 1L << depth; i++) {
             long segment = Memory.getLong(from + i * 8);
             Memory.putLong(to + i * 16, segment);
@@ -61,13 +61,13 @@ final class Directory {
         }
     }
 
-    /// Like [Segment#move(BlockMover, long)].
-    static long move(BlockMover mover, long directory) {
-        return encodeWord(mover.moveIfNeeded(address(directory), bytes(depth(directory))), depth(directory));
+    /// Like [Segment#defrag(BlockMover, long)].
+    static long defrag(BlockMover mover, long directory) {
+        return encodeWord(mover.moveIfNeeded(address(directory), bytesForDepth(depth(directory))), depth(directory));
     }
 
     static void free(SlabCache cache, long directory) {
-        cache.free(address(directory), bytes(depth(directory)));
+        cache.free(address(directory), bytesForDepth(depth(directory)));
     }
 
     private static long encodeWord(long address, int depth) {
@@ -80,10 +80,10 @@ final class Directory {
 
     /// The size of a directory in bytes, computed from its word.
     static long blockBytes(long directory) {
-        return SizeClass.roundUp(bytes(depth(directory)));
+        return SizeClass.roundUp(bytesForDepth(depth(directory)));
     }
 
-    private static long bytes(int depth) {
+    private static long bytesForDepth(int depth) {
         return 8L << depth;
     }
 }

@@ -49,8 +49,8 @@ public final class ElementIterator {
     private long nextSegmentPosition;
 
     // The limits of a part: the records of a table's members, or the number of a list's elements that are left.
-    private long @Nullable [] partRecords;
-    private long partElementsLeft;
+    private long @Nullable [] batchRecords;
+    private long batchElementsLeft;
 
     /// Starts an iteration before the first element of a value. Includes expired fields.
     ///
@@ -68,10 +68,10 @@ public final class ElementIterator {
         this.nowMs = nowMs;
         hasExpiredFields = false;
         type = Encoding.typeOfKind(kind);
-        encoding = Encoding.of(kind);
+        encoding = Encoding.encodingOfKind(kind);
         hasBegun = false;
-        partRecords = null;
-        partElementsLeft = Long.MAX_VALUE;
+        batchRecords = null;
+        batchElementsLeft = Long.MAX_VALUE;
         currentAddress = valueAddress;
         switch (encoding) {
             case Encoding.LISTPACK -> count = Listpack.count(valueAddress) / entriesPerElement();
@@ -84,7 +84,7 @@ public final class ElementIterator {
                 root = ScoredTable.treeRoot(valueAddress);
             }
             case Encoding.TABLE -> openTable();
-            case Encoding.TIMED_TABLE -> {
+            case Encoding.TABLE_WITH_EXPIRY -> {
                 openTable();
                 hasExpiredFields = FieldTimes.earliest(valueAddress) <= nowMs;
                 if (hasExpiredFields) {
@@ -110,9 +110,9 @@ public final class ElementIterator {
         nextSegmentPosition = 0;
     }
 
-    /// Begins before the first element again. A [part][#limitToPart(long, int)] of a table stays in effect.
+    /// Begins before the first element again. A [part][#limitToBatch(long, int)] of a table stays in effect.
     public void restart() {
-        if (partRecords == null) {
+        if (batchRecords == null) {
             open(Encoding.kind(type, encoding), valueAddress, nowMs);
         } else {
             index = -1;
@@ -132,22 +132,22 @@ public final class ElementIterator {
     /// @param from 0 for the first part, then the result of the previous call
     /// @param bytes the part ends soon after its elements have this size
     /// @return the start of the next part; 0 if this is the last one
-    public long limitToPart(long from, int bytes) {
-        return encoding == Encoding.QUICKLIST ? limitToListPart(from, bytes) : limitToTablePart(from, bytes);
+    public long limitToBatch(long from, int bytes) {
+        return encoding == Encoding.QUICKLIST ? limitToListBatch(from, bytes) : limitToTableBatch(from, bytes);
     }
 
-    private long limitToListPart(long from, int bytes) {
-        partElementsLeft = 0;
+    private long limitToListBatch(long from, int bytes) {
+        batchElementsLeft = 0;
         boolean hasMore = listCursor.seek(from);
         for (long size = 0; hasMore && size < bytes; hasMore = listCursor.next()) {
-            size += Long.BYTES + nameDecoder.of(listCursor.entry).length();
-            partElementsLeft++;
+            size += Long.BYTES + nameDecoder.ofEntry(listCursor.entryAddress).length();
+            batchElementsLeft++;
         }
         hasBegun = from > 0 && listCursor.seek(from - 1);
-        return hasMore ? from + partElementsLeft : 0;
+        return hasMore ? from + batchElementsLeft : 0;
     }
 
-    private long limitToTablePart(long from, int bytes) {
+    private long limitToTableBatch(long from, int bytes) {
         var records = LongStream.builder();
         long[] size = {0};
         long next = new SegmentScan().scanBatch(MemberTable.root(valueAddress), from, 1, record -> {
@@ -155,7 +155,7 @@ public final class ElementIterator {
             size[0] += MemberRecord.bytes(record);
             return size[0] >= bytes;
         });
-        partRecords = records.build().toArray();
+        batchRecords = records.build().toArray();
         index = -1;
         return next;
     }
@@ -182,7 +182,7 @@ public final class ElementIterator {
 
     /// The type of a value that has no elements, but a [root][#moduleRoot()]; null for the other types.
     public @Nullable ModuleType moduleType() {
-        return Type.of(type) instanceof ModuleValueType(var module) ? module : null;
+        return Type.ofCode(type) instanceof ModuleValueType(var module) ? module : null;
     }
 
     public long moduleRoot() {
@@ -220,14 +220,14 @@ public final class ElementIterator {
         if (encoding == Encoding.INTSET) {
             return ++index < count;
         }
-        if (partRecords != null) {
-            currentAddress = ++index < partRecords.length ? partRecords[index] : 0;
+        if (batchRecords != null) {
+            currentAddress = ++index < batchRecords.length ? batchRecords[index] : 0;
             return currentAddress != 0;
         }
         if (encoding == Encoding.QUICKLIST) {
-            boolean found = partElementsLeft-- > 0 && (hasBegun ? listCursor.next() : listCursor.begin(true));
+            boolean found = batchElementsLeft-- > 0 && (hasBegun ? listCursor.next() : listCursor.beginIteration(true));
             hasBegun = true;
-            currentAddress = listCursor.entry;
+            currentAddress = listCursor.entryAddress;
             return found;
         }
         return encoding == Encoding.SKIPLIST ? nextInTree() : nextInTable();
@@ -244,7 +244,7 @@ public final class ElementIterator {
     void seek(long index) {
         if (encoding == Encoding.QUICKLIST) {
             listCursor.seek(index);
-            currentAddress = listCursor.entry;
+            currentAddress = listCursor.entryAddress;
         } else {
             currentAddress = Listpack.seek(currentAddress, index);
         }
@@ -271,15 +271,15 @@ public final class ElementIterator {
             hasBegun = true;
             long segment = SegmentedHashTable.segmentAt(root, nextSegmentPosition);
             nextCellAddress = Segment.bucketAddress(segment, 0);
-            cellsEndAddress = nextCellAddress + Segment.bucketBytes(Segment.bucketCount(segment));
+            cellsEndAddress = nextCellAddress + Segment.totalBucketBytes(Segment.bucketCount(segment));
             nextSegmentPosition = Segment.endPosition(segment);
         }
     }
 
     /// The element of a list, the member of a set or sorted set, the field of a hash.
-    public Slice name() {
+    public Slice elementName() {
         return switch (encoding) {
-            case Encoding.LISTPACK, Encoding.QUICKLIST -> nameDecoder.of(currentAddress);
+            case Encoding.LISTPACK, Encoding.QUICKLIST -> nameDecoder.ofEntry(currentAddress);
             case Encoding.INTSET -> nameDecoder.ofNumber(Intset.at(currentAddress, index));
             default -> MemberRecord.name(currentAddress, reusedSlice);
         };
@@ -291,15 +291,15 @@ public final class ElementIterator {
     }
 
     /// The value of a hash's field.
-    public Slice value() {
+    public Slice fieldValue() {
         return encoding == Encoding.LISTPACK
-                ? valueDecoder.of(Listpack.next(currentAddress))
+                ? valueDecoder.ofEntry(Listpack.next(currentAddress))
                 : MemberRecord.value(currentAddress, fieldValue);
     }
 
     /// Whether the value is a hash of which some fields expire.
     public boolean hasFieldExpiry() {
-        return encoding == Encoding.TIMED_TABLE;
+        return encoding == Encoding.TABLE_WITH_EXPIRY;
     }
 
     /// A lower bound for the expiry times of a [timed][#hasFieldExpiry()] hash's fields, in milliseconds since
@@ -310,7 +310,7 @@ public final class ElementIterator {
 
     /// When a hash's field expires, in milliseconds since 1970; [Strings#NO_EXPIRY] if it does not.
     public long fieldExpiresAtMs() {
-        return encoding == Encoding.TIMED_TABLE && MemberRecord.hasScoreOrExpiry(currentAddress)
+        return encoding == Encoding.TABLE_WITH_EXPIRY && MemberRecord.hasScoreOrExpiry(currentAddress)
                 ? MemberRecord.scoreOrExpiry(currentAddress)
                 : ExpiryTime.NONE;
     }

@@ -24,7 +24,7 @@ final class Encoding {
     static final int STREAM = 6;
 
     /// A [MemberTable]'s root in the record, with [expiry times][FieldTimes]: a hash with fields that expire.
-    static final int TIMED_TABLE = 7;
+    static final int TABLE_WITH_EXPIRY = 7;
 
     /// The bytes of a string that was changed in place. Redis stores such a string separately from its object, even if
     /// it is short, which OBJECT ENCODING shows.
@@ -43,7 +43,7 @@ final class Encoding {
     }
 
     /// Whether values with this encoding point to blocks outside their record.
-    static boolean isExternal(int encoding) {
+    static boolean hasExternalBlocks(int encoding) {
         return encoding >= TABLE && encoding != EDITED_STRING;
     }
 
@@ -51,7 +51,7 @@ final class Encoding {
         return kind & 15;
     }
 
-    static int of(int kind) {
+    static int encodingOfKind(int kind) {
         return kind >>> ENCODING_SHIFT;
     }
 }

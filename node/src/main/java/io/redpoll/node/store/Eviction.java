@@ -13,10 +13,10 @@ import java.util.SplittableRandom;
 /// Adjacent keys are a random sample, because their position depends on the hash. Slots that another thread has locked
 /// are skipped, so that a caller that already holds a slot lock never waits.
 final class Eviction {
-    private static final int FAILURES_MAX = 1000;
+    private static final int FAILED_ATTEMPTS_MAX = 1000;
 
     /// Finding no key at all counts as this many failed attempts. It is repeated, because counts change meanwhile.
-    private static final int FAILURES_IF_EMPTY = FAILURES_MAX / 4;
+    private static final int NO_KEY_FOUND_PENALTY = FAILED_ATTEMPTS_MAX / 4;
 
     private static final int RANDOM_TRIES_MAX = 16;
     private static final int EVICTIONS_PER_DEADLINE_CHECK = 16;
@@ -35,13 +35,13 @@ final class Eviction {
     private long evictedKeyBytes;
 
     /// About the number of keys in the largest slot.
-    private int largestSlotKeys;
+    private int keysInLargestSlot;
 
     /// Whether the current run has met a slot that will soon be free, as all are when a snapshot begins.
     private boolean sawBrieflyLockedSlot;
 
     /// A slot whose keys the last run could not evict because a slow command has locked it; -1 if it met none.
-    private int busySlot = -1;
+    private int slotLockedBySlowCommand = -1;
 
     Eviction(Databases databases, EvictionLimit limit, KeyspaceConfig config, RecordAccess access) {
         this.databases = databases;
@@ -54,8 +54,8 @@ final class Eviction {
     /// Evicts keys until memory is below the limit, or until the time limit for one command is reached.
     ///
     /// @return false if no more keys can be evicted, not even by the next command
-    boolean run() {
-        return run(System.nanoTime() + timeLimitNs());
+    boolean evictUntilBelowLimit() {
+        return evictUntilBelowLimit(System.nanoTime() + timeLimitNs());
     }
 
     /// The time limit for one eviction run, from `maxmemory-eviction-tenacity`. As in Redis (evict.c,
@@ -73,21 +73,21 @@ final class Eviction {
                         * Math.pow(1.15, tenacity - KeyspaceConfig.EVICTION_TENACITY_DEFAULT));
     }
 
-    /// Like [#run()], but without a time limit.
-    boolean runWithoutDeadline() {
-        return run(System.nanoTime() + FOREVER_NS);
+    /// Like [#evictUntilBelowLimit()], but without a time limit.
+    boolean evictWithoutDeadline() {
+        return evictUntilBelowLimit(System.nanoTime() + FOREVER_NS);
     }
 
-    private boolean run(long deadlineNs) {
+    private boolean evictUntilBelowLimit(long deadlineNs) {
         var policy = config.policy();
         int before = access.database();
-        int failures = policy == EvictionPolicy.NOEVICTION ? FAILURES_MAX : 0;
+        int failures = policy == EvictionPolicy.NOEVICTION ? FAILED_ATTEMPTS_MAX : 0;
         int evicted = 0;
         evictedKeyBytes = 0;
         sawBrieflyLockedSlot = false;
-        busySlot = -1;
-        access.begin(chooseDatabase(policy), access.nowMs());
-        while (failures < FAILURES_MAX && limit.isExceededExactly() && !access.isListenerBehind()) {
+        slotLockedBySlowCommand = -1;
+        access.beginCommand(chooseDatabase(policy), access.nowMs());
+        while (failures < FAILED_ATTEMPTS_MAX && limit.isExceededByExactCount() && !access.needsBackPressure()) {
             int slot =
                     chooseSlot(policy.onlyVolatile() ? table.database().volatileKeyCounts : table.database().keyCounts);
             if (slot >= 0 && evictOne(slot, policy)) {
@@ -103,15 +103,15 @@ final class Eviction {
                     break;
                 }
             } else {
-                failures += slot < 0 ? FAILURES_IF_EMPTY : 1;
+                failures += slot < 0 ? NO_KEY_FOUND_PENALTY : 1;
                 // Choose another database only rarely, because that counts all of them.
-                if (failures < FAILURES_MAX && (slot < 0 || failures % RANDOM_TRIES_MAX == 1)) {
-                    access.begin(chooseDatabase(policy), access.nowMs());
+                if (failures < FAILED_ATTEMPTS_MAX && (slot < 0 || failures % RANDOM_TRIES_MAX == 1)) {
+                    access.beginCommand(chooseDatabase(policy), access.nowMs());
                 }
             }
         }
-        access.begin(before, access.nowMs());
-        return failures < FAILURES_MAX || sawBrieflyLockedSlot || !limit.isExceededExactly();
+        access.beginCommand(before, access.nowMs());
+        return failures < FAILED_ATTEMPTS_MAX || sawBrieflyLockedSlot || !limit.isExceededByExactCount();
     }
 
     /// Chooses a database at random, in proportion to the number of keys that can be evicted. If only one is in use, it
@@ -146,7 +146,7 @@ final class Eviction {
         if (database == null) {
             return 0;
         }
-        return policy.onlyVolatile() ? database.volatileKeyCount() : database.size();
+        return policy.onlyVolatile() ? database.volatileKeyCount() : database.keyCount();
     }
 
     private boolean evictOne(int slot, EvictionPolicy policy) {
@@ -156,7 +156,9 @@ final class Eviction {
         }
         try {
             // The search for a slot may have taken long, so the limit is checked again, and last.
-            return !databases.isRetained(slot) && limit.isExceededExactly() && evictFromLockedSlot(slot, policy);
+            return !databases.isExemptFromRemoval(slot)
+                    && limit.isExceededByExactCount()
+                    && evictFromLockedSlot(slot, policy);
         } finally {
             databases.locks().unlock(slot);
         }
@@ -169,16 +171,16 @@ final class Eviction {
     int chooseSlot(SlotCounts counts) {
         for (int tries = 0; tries < RANDOM_TRIES_MAX; tries++) {
             int slot = random.nextInt(HashSlot.COUNT);
-            largestSlotKeys = Math.max(largestSlotKeys, counts.get(slot));
-            if (largestSlotKeys > 0 && random.nextInt(largestSlotKeys) < counts.get(slot)) {
+            keysInLargestSlot = Math.max(keysInLargestSlot, counts.get(slot));
+            if (keysInLargestSlot > 0 && random.nextInt(keysInLargestSlot) < counts.get(slot)) {
                 return slot;
             }
         }
         long size = 0;
-        largestSlotKeys = 0;
+        keysInLargestSlot = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             size += evictableKeysInSlot(counts, slot);
-            largestSlotKeys = Math.max(largestSlotKeys, counts.get(slot));
+            keysInLargestSlot = Math.max(keysInLargestSlot, counts.get(slot));
         }
         long left = size == 0 ? 0 : random.nextLong(size);
         int chosen = -1;
@@ -195,18 +197,18 @@ final class Eviction {
     /// The keys of a slot, or 0 if none can be evicted soon. Choosing such a slot would only repeat the search.
     private int evictableKeysInSlot(SlotCounts counts, int slot) {
         int count = counts.get(slot);
-        if (count == 0 || databases.isRetained(slot)) {
+        if (count == 0 || databases.isExemptFromRemoval(slot)) {
             return 0;
         }
         if (databases.locks().isHeldForLong(slot)) {
-            busySlot = slot;
+            slotLockedBySlowCommand = slot;
             return 0;
         }
         return count;
     }
 
-    int busySlot() {
-        return busySlot;
+    int slotLockedBySlowCommand() {
+        return slotLockedBySlowCommand;
     }
 
     private boolean evictFromLockedSlot(int slot, EvictionPolicy policy) {
@@ -267,7 +269,7 @@ final class Eviction {
     /// The key with the highest score is evicted first.
     private long evictionScore(EvictionPolicy policy, long record) {
         if (policy.tracksFrequency()) {
-            return -access.frequency(record);
+            return -access.lfuCounter(record);
         }
         return policy == EvictionPolicy.VOLATILE_TTL
                 ? -KeyRecord.expiresAt(record)

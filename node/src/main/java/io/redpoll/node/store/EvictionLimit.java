@@ -15,14 +15,14 @@ public final class EvictionLimit {
 
     private static final long PROCESS_DATA_BYTES_MAX =
             ProcessMemoryLimit.ofProcess().dataBytesMax();
-    private static final long IN_COMMAND_DATA_BYTES_MAX =
+    private static final long DATA_DURING_COMMAND_BYTES_MAX =
             ProcessMemoryLimit.ofProcess().dataBytesMaxWithinCommand();
 
     /// With a smaller `maxmemory`, the few regions that are always partly empty would count as fragmentation.
-    private static final long MAXMEMORY_TO_COUNT_WASTE_MIN = 128L << 20;
+    private static final long COUNT_WASTE_FROM_MAXMEMORY = 128L << 20;
 
     /// A shorter lack of memory, as in a burst of requests, does not evict more than half of the data.
-    private static final long SHORTAGE_MS_MAX = 10_000;
+    private static final long BRIEF_SHORTAGE_MS_MAX = 10_000;
 
     private final KeyspaceConfig config;
     private final Slab slab;
@@ -55,7 +55,7 @@ public final class EvictionLimit {
     }
 
     /// Whether the data is above the limit, by the exact count of all threads.
-    boolean isExceededExactly() {
+    boolean isExceededByExactCount() {
         long limit = limitBytes();
         return limit != NO_LIMIT && usage.isAbove(limit, slab.exactUsedBytes());
     }
@@ -81,8 +81,8 @@ public final class EvictionLimit {
             lastSpareBytes = room;
             long available = slab.reservedBytes() + room;
             long forData = available - Math.max(available / 9, lastingWasteBytes + available / 16);
-            boolean isLasting =
-                    shortageTimer.updateAndMeasureMs(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs) > SHORTAGE_MS_MAX;
+            boolean isLasting = shortageTimer.updateAndMeasureMs(forData < PROCESS_DATA_BYTES_MAX / 2, nowMs)
+                    > BRIEF_SHORTAGE_MS_MAX;
             dataBytesBelowCeiling =
                     Math.clamp(forData, PROCESS_DATA_BYTES_MAX / (isLasting ? 16 : 2), PROCESS_DATA_BYTES_MAX);
         }
@@ -90,7 +90,7 @@ public final class EvictionLimit {
 
     /// Whether the data has passed the limit by so much that it takes the memory of the heap and the buffers.
     public boolean isFarExceeded() {
-        return slab.usedBytes() > IN_COMMAND_DATA_BYTES_MAX;
+        return slab.usedBytes() > DATA_DURING_COMMAND_BYTES_MAX;
     }
 
     /// Whether any key may be evicted, so that there is always room in the end.
@@ -107,7 +107,7 @@ public final class EvictionLimit {
         lastingWasteBytes = wasteLeftBytes;
         long configured = config.maxmemoryBytes();
         wasteCountedAsDataBytes =
-                mayEvictAnyKey() && config.defrag().isEnabled() && configured >= MAXMEMORY_TO_COUNT_WASTE_MIN
+                mayEvictAnyKey() && config.defrag().isEnabled() && configured >= COUNT_WASTE_FROM_MAXMEMORY
                         ? Math.max(0, Math.min(slab.wastedBytes(), slab.reservedBytes() - configured) - configured / 10)
                         : 0;
     }

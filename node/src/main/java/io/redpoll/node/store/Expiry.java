@@ -31,8 +31,8 @@ final class Expiry {
     /// The most fields that one call removes from a slot.
     private static final int FIELDS_PER_SLOT_MAX = 1000;
 
-    /// The work of removing a key, in steps of 100 ns. One call spends [ValueWork#BRIEF_STEPS_MAX] on a slot,
-    /// because event loops wait for its lock.
+    /// The work of removing a key, in steps of 100 ns. One call spends [ValueWork#BRIEF_LOCK_HOLD_STEPS_MAX] on a
+    /// slot, because event loops wait for its lock.
     private static final int STEPS_PER_KEY = 10;
 
     /// So one call removes at most 4 MB of names from a slot, and the journal can apply back-pressure.
@@ -42,14 +42,14 @@ final class Expiry {
     private final RecordAccess access;
     private final KeyTable table;
     private final FieldExpiry fieldExpiry;
-    private final long[] dueEntries = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
-    private final long[] fieldExpiryHashEntries = new long[dueEntries.length];
+    private final long[] expiredEntries = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
+    private final long[] entriesWithExpiringFields = new long[expiredEntries.length];
     private final Slice key = new Slice();
     private long nowMs;
     private long removedKeyCount;
     private long fieldBudgetLeft;
     private long stepBudgetLeft;
-    private boolean isBehind;
+    private boolean hasBacklog;
 
     Expiry(Databases databases, RecordAccess access, FieldExpiry fieldExpiry) {
         this.databases = databases;
@@ -59,8 +59,8 @@ final class Expiry {
     }
 
     /// Whether the last call left keys or fields that were due.
-    boolean isBehind() {
-        return isBehind;
+    boolean hasBacklog() {
+        return hasBacklog;
     }
 
     /// Removes expired keys, and returns how many.
@@ -69,11 +69,11 @@ final class Expiry {
     long sweep(long nowMs, BooleanSupplier mayRemove) {
         this.nowMs = nowMs;
         removedKeyCount = 0;
-        isBehind = false;
+        hasBacklog = false;
         for (int number = 0; number < databases.count(); number++) {
             var database = databases.getIfPresent(number);
-            if (database != null && !database.earliest.isUnused()) {
-                access.begin(number, nowMs);
+            if (database != null && !database.earliest.hasOnlyInitialValues()) {
+                access.beginCommand(number, nowMs);
                 for (int slot = 0; slot < HashSlot.COUNT; slot++) {
                     if (database.earliest.get(slot) <= nowMs) {
                         sweepSlot(database, slot, mayRemove);
@@ -91,7 +91,7 @@ final class Expiry {
             }
         }
         try {
-            if (mayRemove.getAsBoolean() && !databases.isRetained(slot)) {
+            if (mayRemove.getAsBoolean() && !databases.isExemptFromRemoval(slot)) {
                 sweepLockedSlot(database, slot);
                 access.reportSlotSwept();
             }
@@ -102,7 +102,7 @@ final class Expiry {
 
     private void sweepLockedSlot(Database database, int slot) {
         fieldBudgetLeft = FIELDS_PER_SLOT_MAX;
-        stepBudgetLeft = ValueWork.BRIEF_STEPS_MAX;
+        stepBudgetLeft = ValueWork.BRIEF_LOCK_HOLD_STEPS_MAX;
         long earliest = ExpiryTime.NEVER;
         long position = 0;
         do {
@@ -111,8 +111,8 @@ final class Expiry {
                 break;
             }
             long end = Segment.endPosition(word);
-            if (stepBudgetLeft > 0 && Segment.earliest(word) <= nowMs && !access.isListenerBehind()) {
-                removeDueInSegment(slot, word, position);
+            if (stepBudgetLeft > 0 && Segment.earliest(word) <= nowMs && !access.needsBackPressure()) {
+                removeExpiredInSegment(slot, word, position);
                 word = table.segmentAt(slot, position);
             }
             if (word != 0) {
@@ -121,15 +121,15 @@ final class Expiry {
             position = end;
         } while (position != 0);
         database.earliest.set(slot, earliest);
-        isBehind |= earliest <= nowMs;
+        hasBacklog |= earliest <= nowMs;
     }
 
-    private void removeDueInSegment(int slot, long word, long position) {
+    private void removeExpiredInSegment(int slot, long word, long position) {
         int count = 0;
         int hashes = 0;
         long earliest = ExpiryTime.NEVER;
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(Segment.bucketCount(word));
+        long end = first + Segment.totalBucketBytes(Segment.bucketCount(word));
         for (long at = first; at < end; at += 8) {
             long entry = Memory.getLong(at);
             long record = Segment.record(entry);
@@ -142,42 +142,42 @@ final class Expiry {
             }
             if (stepBudgetLeft > 0 && KeyRecord.isExpired(record, nowMs)) {
                 stepBudgetLeft -= STEPS_PER_KEY + KeyRecord.keyLength(record) / NAME_BYTES_PER_STEP;
-                stepBudgetLeft -= table.snapshotCopySteps(word, record);
-                dueEntries[count++] = entry;
+                stepBudgetLeft -= table.estimateSnapshotWork(word, record);
+                expiredEntries[count++] = entry;
                 continue;
             }
             if (KeyRecord.expires(record)) {
                 earliest = Math.min(earliest, KeyRecord.expiresAt(record));
             }
-            if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE) {
-                fieldExpiryHashEntries[hashes++] = entry;
+            if (KeyRecord.encoding(record) == Encoding.TABLE_WITH_EXPIRY) {
+                entriesWithExpiringFields[hashes++] = entry;
             }
         }
         Segment.setEarliestExpiryMs(word, earliest);
         for (int i = 0; i < count; i++) {
-            if (access.isListenerBehind()) {
+            if (access.needsBackPressure()) {
                 Segment.setEarliestExpiryMs(table.segmentAt(slot, position), nowMs);
                 return;
             }
             // Looked up again, because a removal may move the segment.
-            table.locateEntry(slot, table.segmentAt(slot, position), dueEntries[i]);
-            access.reportAndRemove(Segment.record(dueEntries[i]), Removal.EXPIRED);
+            table.locateEntry(slot, table.segmentAt(slot, position), expiredEntries[i]);
+            access.reportAndRemove(Segment.record(expiredEntries[i]), Removal.EXPIRED);
             removedKeyCount++;
         }
         for (int i = 0; i < hashes; i++) {
-            table.locateEntry(slot, table.segmentAt(slot, position), fieldExpiryHashEntries[i]);
-            removeDueFields(Segment.record(fieldExpiryHashEntries[i]));
+            table.locateEntry(slot, table.segmentAt(slot, position), entriesWithExpiringFields[i]);
+            removeExpiredFields(Segment.record(entriesWithExpiringFields[i]));
         }
     }
 
     /// Removes expired fields of the found hash, up to the limit of this call.
-    private void removeDueFields(long record) {
+    private void removeExpiredFields(long record) {
         long left = record;
         if (fieldBudgetLeft > 0
                 && stepBudgetLeft > 0
-                && !access.isListenerBehind()
+                && !access.needsBackPressure()
                 && FieldTimes.earliest(KeyRecord.valueAddress(record)) <= nowMs) {
-            stepBudgetLeft -= table.snapshotCopySteps();
+            stepBudgetLeft -= table.estimateSnapshotWork();
             left = fieldExpiry.removeExpiredFields(KeyRecord.key(record, key), record, fieldBudgetLeft);
             fieldBudgetLeft -= fieldExpiry.removalWork();
         }

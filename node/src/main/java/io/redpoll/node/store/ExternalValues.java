@@ -18,30 +18,30 @@ final class ExternalValues {
     /// See [ValueType#free(SlabCache, int, long)].
     static void free(SlabCache cache, int kind, long value) {
         if (isExternal(kind)) {
-            valueTypeOf(kind).free(cache, Encoding.of(kind), value);
+            valueTypeOf(kind).free(cache, Encoding.encodingOfKind(kind), value);
         }
     }
 
-    /// See [ValueType#copy(SlabCache, int, long)].
+    /// See [ValueType#copyExternalBlocks(SlabCache, int, long)].
     static void copy(SlabCache cache, int kind, long value) {
         if (isExternal(kind)) {
-            valueTypeOf(kind).copy(cache, Encoding.of(kind), value);
+            valueTypeOf(kind).copyExternalBlocks(cache, Encoding.encodingOfKind(kind), value);
         }
     }
 
-    /// See [ValueType#move(ValueMover, int, long, long)].
-    static long move(ValueMover mover, int kind, long value, long position) {
-        return isExternal(kind) ? valueTypeOf(kind).move(mover, Encoding.of(kind), value, position) : 0;
+    /// See [ValueType#defrag(ValueMover, int, long, long)].
+    static long defrag(ValueMover mover, int kind, long value, long position) {
+        return isExternal(kind) ? valueTypeOf(kind).defrag(mover, Encoding.encodingOfKind(kind), value, position) : 0;
     }
 
     /// See [ValueType#estimateElements(int, long)].
-    static long extent(int kind, long value) {
-        return isExternal(kind) ? valueTypeOf(kind).estimateElements(Encoding.of(kind), value) : 0;
+    static long estimateElements(int kind, long value) {
+        return isExternal(kind) ? valueTypeOf(kind).estimateElements(Encoding.encodingOfKind(kind), value) : 0;
     }
 
     /// See [ValueType#externalBytes(int, long, long)].
-    static long bytes(int kind, long value, long samples) {
-        return isExternal(kind) ? valueTypeOf(kind).externalBytes(Encoding.of(kind), value, samples) : 0;
+    static long externalBytes(int kind, long value, long samples) {
+        return isExternal(kind) ? valueTypeOf(kind).externalBytes(Encoding.encodingOfKind(kind), value, samples) : 0;
     }
 
     /// Whether a value is too large to be freed or moved in one step.
@@ -49,20 +49,20 @@ final class ExternalValues {
         return blockCount(kind, value) > BLOCKS_PER_STEP_MAX;
     }
 
-    /// Whether the exact [#bytes(int, long, long)] exceed a limit.
+    /// Whether the exact [#externalBytes(int, long, long)] exceed a limit.
     static boolean isLargerThan(int kind, long value, long limit) {
-        return blockCount(kind, value) * BLOCK_BYTES_MIN > limit || bytes(kind, value, Long.MAX_VALUE) > limit;
+        return blockCount(kind, value) * BLOCK_BYTES_MIN > limit || externalBytes(kind, value, Long.MAX_VALUE) > limit;
     }
 
     private static long blockCount(int kind, long value) {
-        return isExternal(kind) ? valueTypeOf(kind).estimateBlocks(Encoding.of(kind), value) : 0;
+        return isExternal(kind) ? valueTypeOf(kind).estimateBlocks(Encoding.encodingOfKind(kind), value) : 0;
     }
 
     static boolean isExternal(int kind) {
-        return Encoding.isExternal(Encoding.of(kind));
+        return Encoding.hasExternalBlocks(Encoding.encodingOfKind(kind));
     }
 
     private static ValueType valueTypeOf(int kind) {
-        return Type.of(Encoding.typeOfKind(kind));
+        return Type.ofCode(Encoding.typeOfKind(kind));
     }
 }

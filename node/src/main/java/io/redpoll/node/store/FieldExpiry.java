@@ -19,9 +19,9 @@ final class FieldExpiry implements FieldNames {
     private final RecordAccess access;
     private final KeyTable table;
     private final MemberTable members;
-    private final long[] dueRecords = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
+    private final long[] expiredRecords = new long[Segment.capacity(Segment.BUCKETS_MAX) + 1];
     private final Slice name = new Slice();
-    private int dueCount;
+    private int expiredCount;
     private long nameBytes;
     private long removalWork;
 
@@ -42,7 +42,7 @@ final class FieldExpiry implements FieldNames {
     ///     the limit
     /// @return the hash's record; 0 if the hash was removed
     long removeExpiredFields(Slice key, long record, long fieldsMax) {
-        table.snapshotBeforeChange();
+        table.copyToSnapshotBeforeChange();
         long header = KeyRecord.valueAddress(record);
         members.open(header);
         removalWork = 0;
@@ -52,19 +52,19 @@ final class FieldExpiry implements FieldNames {
         do {
             while (removalWork < fieldsMax && Segment.earliest(segmentAt(header, position)) <= access.nowMs()) {
                 long othersMs = collectExpiredFields(segmentAt(header, position));
-                if (dueCount > 0) {
+                if (expiredCount > 0) {
                     long bytes = key.length() + nameBytes;
                     access.beforeResultGrows(2 * bytes, reportedBytes);
                     if (fieldsMax != ALL_FIELDS && !RecordAccess.hasRoomToJournalNames(bytes)) {
                         break;
                     }
-                    access.reportExpiredFields(key, this, dueCount == members.count());
+                    access.reportExpiredFields(key, this, expiredCount == members.count());
                     reportedBytes += bytes;
-                    removalWork += dueCount + bytes / BYTES_PER_FIELD;
+                    removalWork += expiredCount + bytes / BYTES_PER_FIELD;
                 }
                 Segment.setEarliestExpiryMs(segmentAt(header, position), othersMs); // only now: the listener may throw
-                if (removeCollected()) {
-                    table.remove();
+                if (removeCollectedFields()) {
+                    table.removeFoundRecord();
                     return 0;
                 }
             }
@@ -85,17 +85,17 @@ final class FieldExpiry implements FieldNames {
 
     /// Collects the expired fields of a segment, and returns the earliest expiry time of the remaining fields.
     private long collectExpiredFields(long segment) {
-        dueCount = 0;
+        expiredCount = 0;
         nameBytes = 0;
         long earliest = ExpiryTime.NEVER;
         long cell = Segment.bucketAddress(segment, 0);
-        long end = cell + Segment.bucketBytes(Segment.bucketCount(segment));
+        long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
         for (; cell < end; cell += 8) {
             long record = Segment.record(Memory.getLong(cell));
             if (record != 0 && MemberRecord.hasScoreOrExpiry(record)) {
                 long at = MemberRecord.scoreOrExpiry(record);
-                if (at <= access.nowMs() && (dueCount == 0 || nameBytes < NAME_BATCH_BYTES_MAX)) {
-                    dueRecords[dueCount++] = record;
+                if (at <= access.nowMs() && (expiredCount == 0 || nameBytes < NAME_BATCH_BYTES_MAX)) {
+                    expiredRecords[expiredCount++] = record;
                     nameBytes += MemberRecord.nameLength(record);
                 } else {
                     earliest = Math.min(earliest, at);
@@ -106,21 +106,21 @@ final class FieldExpiry implements FieldNames {
     }
 
     /// Removes the collected fields; returns whether no field is left.
-    private boolean removeCollected() {
-        for (int i = 0; i < dueCount; i++) {
+    private boolean removeCollectedFields() {
+        for (int i = 0; i < expiredCount; i++) {
             members.find(name(i));
-            members.removeExpired();
+            members.removeFoundExpiredMember();
         }
         return members.count() == 0;
     }
 
     @Override
     public int count() {
-        return dueCount;
+        return expiredCount;
     }
 
     @Override
     public Slice name(int index) {
-        return MemberRecord.name(dueRecords[index], name);
+        return MemberRecord.name(expiredRecords[index], name);
     }
 }

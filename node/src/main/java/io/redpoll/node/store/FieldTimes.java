@@ -91,7 +91,7 @@ final class FieldTimes {
         do {
             long segment = SegmentedHashTable.segmentAt(root, position);
             long cell = Segment.bucketAddress(segment, 0);
-            long end = cell + Segment.bucketBytes(Segment.bucketCount(segment));
+            long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
             for (; cell < end; cell += 8) {
                 long record = Segment.record(Memory.getLong(cell));
                 if (record != 0 && !isExpired(record, nowMs)) {
@@ -108,7 +108,7 @@ final class FieldTimes {
         int due = 0;
         long earliest = ExpiryTime.NEVER;
         long cell = Segment.bucketAddress(segment, 0);
-        long end = cell + Segment.bucketBytes(Segment.bucketCount(segment));
+        long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
         for (; cell < end; cell += 8) {
             long record = Segment.record(Memory.getLong(cell));
             if (record != 0 && MemberRecord.hasScoreOrExpiry(record)) {

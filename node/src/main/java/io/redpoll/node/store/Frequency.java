@@ -20,24 +20,24 @@ final class Frequency {
     private Frequency() {}
 
     /// The 24-bit value for a new key that is created at this time, in milliseconds since 1970.
-    static int initialMark(long nowMs) {
+    static int initialLfuValue(long nowMs) {
         return ((int) (nowMs / 60_000) & MINUTES_MASK) << 8 | INITIAL_COUNT;
     }
 
     /// The 24-bit value for this count and the current time.
     ///
-    /// @param nowMark the result of [#initialMark(long)] for the current time
-    static int of(int nowMark, int count) {
+    /// @param nowMark the result of [#initialLfuValue(long)] for the current time
+    static int encodeLfuValue(int nowMark, int count) {
         return (nowMark & ~0xff) | count;
     }
 
     /// The 24-bit value after one more use.
     ///
     /// @param mark the current 24-bit value
-    /// @param nowMark the result of [#initialMark(long)] for the current time
+    /// @param nowMark the result of [#initialLfuValue(long)] for the current time
     /// @param decayMinutes minutes without use after which the counter is decremented; 0 for never
     /// @param logFactor the larger it is, the more slowly the counter grows
-    static int markAfterUse(int mark, int nowMark, int decayMinutes, int logFactor) {
+    static int lfuValueAfterAccess(int mark, int nowMark, int decayMinutes, int logFactor) {
         int count = decayedCount(mark, nowMark, decayMinutes);
         if (count < COUNT_MAX) {
             double above = Math.max(0, count - INITIAL_COUNT);
@@ -45,7 +45,7 @@ final class Frequency {
                 count++;
             }
         }
-        return of(nowMark, count);
+        return encodeLfuValue(nowMark, count);
     }
 
     /// The counter of a key, reduced by the decay since its last use. There is no decay if the clock was set back by up

@@ -16,7 +16,7 @@ final class HashType implements ValueType {
     public String encodingName(int encoding, long value, int length, EncodingConfig limits) {
         return switch (encoding) {
             case Encoding.TABLE -> "hashtable";
-            case Encoding.TIMED_TABLE -> fitsListpack(value, limits) ? "listpackex" : "hashtable";
+            case Encoding.TABLE_WITH_EXPIRY -> fitsListpack(value, limits) ? "listpackex" : "hashtable";
             default -> "listpack";
         };
     }
@@ -58,8 +58,8 @@ final class HashType implements ValueType {
     }
 
     @Override
-    public void copy(SlabCache cache, int encoding, long value) {
-        if (encoding == Encoding.TIMED_TABLE) {
+    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
+        if (encoding == Encoding.TABLE_WITH_EXPIRY) {
             FieldTimes.copy(cache, value);
         } else {
             MemberTable.copy(cache, value);
@@ -67,7 +67,7 @@ final class HashType implements ValueType {
     }
 
     @Override
-    public long move(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long value, long position) {
         return mover.moveTable(value, position);
     }
 }

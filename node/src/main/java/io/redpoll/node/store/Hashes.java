@@ -22,10 +22,10 @@ public final class Hashes {
 
     private static final int LISTPACK_KIND = Encoding.kind(Type.HASH, Encoding.LISTPACK);
     private static final int TABLE_KIND = Encoding.kind(Type.HASH, Encoding.TABLE);
-    private static final int FIELD_EXPIRY_TABLE_KIND = Encoding.kind(Type.HASH, Encoding.TIMED_TABLE);
+    private static final int TABLE_WITH_EXPIRY_KIND = Encoding.kind(Type.HASH, Encoding.TABLE_WITH_EXPIRY);
     private static final int RANDOM_DRAWS_MAX = 128;
 
-    /// The most fields that [#randomUnexpiredMember()] collects in the heap.
+    /// The most fields that [#randomUnexpiredField()] collects in the heap.
     private static final int UNEXPIRED_SAMPLE_MAX = 32_768;
 
     /// Receives fields of a hash, one after another; the slices are valid during the call only.
@@ -36,11 +36,11 @@ public final class Hashes {
 
     /// A command removes up to this many expired fields on its event loop; if there are more, it moves to a worker
     /// thread. Removing a field takes a few hundred nanoseconds.
-    private static final int REMOVED_ON_LOOP_MAX = 1000;
+    private static final int EVENT_LOOP_REMOVALS_MAX = 1000;
 
     /// A command that must check more fields than this, to find those that have not expired, moves to a worker thread.
     /// Checking a field takes a few tens of nanoseconds.
-    private static final int CHECKED_ON_LOOP_MAX = 50_000;
+    private static final int EVENT_LOOP_EXPIRY_CHECKS_MAX = 50_000;
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -50,20 +50,20 @@ public final class Hashes {
     private final SplittableRandom random = new SplittableRandom();
     private final ListpackText fieldText = new ListpackText();
     private final ListpackText valueText = new ListpackText();
-    private final ListpackSearch search = new ListpackSearch(2);
+    private final ListpackSearch listpackSearch = new ListpackSearch(2);
     private final Slice field = new Slice();
     private final Slice value = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
     // The key of the opened hash.
-    private Slice key = new Slice();
-    private long record;
+    private Slice currentKey = new Slice();
+    private long currentRecord;
     private boolean hasExpiredFields;
 
     /// Whether the hash was opened for reading.
     private boolean isOpenForRead;
 
-    /// The records of the fields that have not expired; null unless [#randomUnexpiredMember()] needed them.
+    /// The records of the fields that have not expired; null unless [#randomUnexpiredField()] needed them.
     private long @Nullable [] unexpiredRecords;
 
     private int changeCount;
@@ -84,7 +84,7 @@ public final class Hashes {
         boolean exists = open(newKey, access.read(newKey, Type.HASH));
         isOpenForRead = true;
         if (hasExpiredFields && !hasUnexpiredField()) {
-            record = 0;
+            currentRecord = 0;
             return false;
         }
         return exists;
@@ -103,60 +103,60 @@ public final class Hashes {
     /// Whether at least one field has not expired. Usually, such a field is among the first ones that are checked.
     private boolean hasUnexpiredField() {
         if (members.count() > FieldTimes.expiringFieldCount(headerAddress())
-                || FieldTimes.hasUnexpiredField(headerAddress(), access.nowMs(), CHECKED_ON_LOOP_MAX)) {
+                || FieldTimes.hasUnexpiredField(headerAddress(), access.nowMs(), EVENT_LOOP_EXPIRY_CHECKS_MAX)) {
             return true;
         }
-        if (members.count() > CHECKED_ON_LOOP_MAX) {
+        if (members.count() > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
             access.beforeSlowExpiryWork();
         }
         return FieldTimes.hasUnexpiredField(headerAddress(), access.nowMs(), Integer.MAX_VALUE);
     }
 
     private boolean removeExpiredAndReopen() {
-        if (FieldTimes.hasMoreExpiredThan(headerAddress(), access.nowMs(), REMOVED_ON_LOOP_MAX)) {
+        if (FieldTimes.hasMoreExpiredThan(headerAddress(), access.nowMs(), EVENT_LOOP_REMOVALS_MAX)) {
             access.beforeSlowExpiryWork();
         }
-        long left = fieldExpiry.removeExpiredFields(key, record, FieldExpiry.ALL_FIELDS);
+        long left = fieldExpiry.removeExpiredFields(currentKey, currentRecord, FieldExpiry.ALL_FIELDS);
         if (left == 0) {
-            table.find(key);
+            table.find(currentKey);
         }
-        return open(key, left);
+        return open(currentKey, left);
     }
 
     private boolean open(Slice newKey, long found) {
-        key = newKey;
-        record = found;
+        currentKey = newKey;
+        currentRecord = found;
         hasExpiredFields = false;
         isOpenForRead = false;
         unexpiredRecords = null;
-        search.reset();
+        listpackSearch.reset();
         if (found == 0) {
             return false;
         }
         int kind = KeyRecord.kind(found);
         if (kind != LISTPACK_KIND) {
             members.open(KeyRecord.valueAddress(found));
-            hasExpiredFields = kind == FIELD_EXPIRY_TABLE_KIND
+            hasExpiredFields = kind == TABLE_WITH_EXPIRY_KIND
                     && FieldTimes.earliest(KeyRecord.valueAddress(found)) <= access.nowMs();
         }
         return true;
     }
 
     private boolean isPacked() {
-        return KeyRecord.kind(record) == LISTPACK_KIND;
+        return KeyRecord.kind(currentRecord) == LISTPACK_KIND;
     }
 
     private long listpackAddress() {
-        return KeyRecord.valueAddress(record);
+        return KeyRecord.valueAddress(currentRecord);
     }
 
     private long headerAddress() {
-        return KeyRecord.valueAddress(record);
+        return KeyRecord.valueAddress(currentRecord);
     }
 
     /// Number of fields.
     public int count() {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         if (isPacked()) {
@@ -165,7 +165,7 @@ public final class Hashes {
         if (!hasExpiredFields) {
             return members.count();
         }
-        if (isOpenForRead && members.count() > CHECKED_ON_LOOP_MAX) {
+        if (isOpenForRead && members.count() > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
             access.beforeSlowExpiryWork();
         }
         return members.count() - FieldTimes.countExpired(headerAddress(), access.nowMs());
@@ -173,23 +173,23 @@ public final class Hashes {
 
     /// The value of a field, valid until the next call; null if there is none.
     public @Nullable Slice get(Slice name) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return null;
         }
         if (isPacked()) {
             long entry = findPackedField(name);
-            return entry == 0 ? null : valueText.of(Listpack.next(entry));
+            return entry == 0 ? null : valueText.ofEntry(Listpack.next(entry));
         }
-        long member = findUnexpiredMember(name);
+        long member = findUnexpiredField(name);
         return member == 0 ? null : MemberRecord.value(member, value);
     }
 
     public boolean has(Slice name) {
-        return record != 0 && (isPacked() ? findPackedField(name) != 0 : findUnexpiredMember(name) != 0);
+        return currentRecord != 0 && (isPacked() ? findPackedField(name) != 0 : findUnexpiredField(name) != 0);
     }
 
     /// The record of a field that has not expired, or 0.
-    private long findUnexpiredMember(Slice name) {
+    private long findUnexpiredField(Slice name) {
         long member = members.find(name);
         return hasExpiredFields && member != 0 && FieldTimes.isExpired(member, access.nowMs()) ? 0 : member;
     }
@@ -199,7 +199,7 @@ public final class Hashes {
         if (!hasFieldExpiry()) {
             return has(name) ? Strings.NO_EXPIRY : -2;
         }
-        long member = findUnexpiredMember(name);
+        long member = findUnexpiredField(name);
         if (member == 0) {
             return -2;
         }
@@ -207,26 +207,26 @@ public final class Hashes {
     }
 
     private boolean hasFieldExpiry() {
-        return record != 0 && KeyRecord.kind(record) == FIELD_EXPIRY_TABLE_KIND;
+        return currentRecord != 0 && KeyRecord.kind(currentRecord) == TABLE_WITH_EXPIRY_KIND;
     }
 
     private long findPackedField(Slice name) {
-        return search.find(listpackAddress(), name);
+        return listpackSearch.find(listpackAddress(), name);
     }
 
     /// Iterates over all fields, in no order.
     public ElementIterator elements() {
-        offloadIfManyExpiredFields(access, record);
-        return elements.open(KeyRecord.kind(record), KeyRecord.valueAddress(record), access.nowMs());
+        offloadIfManyExpiredFields(access, currentRecord);
+        return elements.open(KeyRecord.kind(currentRecord), KeyRecord.valueAddress(currentRecord), access.nowMs());
     }
 
     /// Called before an iteration over any value. The count of a hash leaves out its expired fields, but they are
     /// work, too.
     static void offloadIfManyExpiredFields(RecordAccess access, long record) {
         long header = KeyRecord.valueAddress(record);
-        if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE
+        if (KeyRecord.encoding(record) == Encoding.TABLE_WITH_EXPIRY
                 && FieldTimes.earliest(header) <= access.nowMs()
-                && MemberTable.count(header) > CHECKED_ON_LOOP_MAX) {
+                && MemberTable.count(header) > EVENT_LOOP_EXPIRY_CHECKS_MAX) {
             access.beforeSlowExpiryWork();
         }
     }
@@ -235,15 +235,15 @@ public final class Hashes {
     public void visitRandomField(FieldVisitor visitor) {
         if (isPacked()) {
             long entry = Listpack.seek(listpackAddress(), 2L * random.nextInt(count()));
-            visitor.visit(fieldText.of(entry), valueText.of(Listpack.next(entry)));
+            visitor.visit(fieldText.ofEntry(entry), valueText.ofEntry(Listpack.next(entry)));
         } else {
-            visitField(hasExpiredFields ? randomUnexpiredMember() : members.randomRecord(), visitor);
+            visitField(hasExpiredFields ? randomUnexpiredField() : members.randomRecord(), visitor);
         }
     }
 
     /// A random field that has not expired. If most fields have expired, collects the remaining ones once and picks
     /// from them, or from a random sample if there are many.
-    private long randomUnexpiredMember() {
+    private long randomUnexpiredField() {
         for (int draw = 0; unexpiredRecords == null && draw < RANDOM_DRAWS_MAX; draw++) {
             long member = members.randomRecord();
             if (!FieldTimes.isExpired(member, access.nowMs())) {
@@ -273,12 +273,12 @@ public final class Hashes {
     /// cursor; 0 means both the start and the end. A packed hash is visited completely. Expired fields count
     /// towards `count`, but are not passed to the visitor.
     public long scan(long cursor, int count, FieldVisitor visitor) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         if (isPacked()) {
             for (var all = elements(); all.next(); ) {
-                visitor.visit(all.name(), all.value());
+                visitor.visit(all.elementName(), all.fieldValue());
             }
             return 0;
         }
@@ -305,24 +305,24 @@ public final class Hashes {
 
     private boolean put(Slice name, Slice newValue, boolean keepsExpiry) {
         changeCount++;
-        if (record == 0) {
-            create();
+        if (currentRecord == 0) {
+            createEmptyHash();
         }
         if (isPacked() && !staysPackedWith(name, newValue)) {
             convertListpackToTable(TABLE_KIND, MemberTable.HEADER_BYTES);
         }
-        return isPacked() ? putPacked(name, newValue) : putMember(name, newValue, keepsExpiry);
+        return isPacked() ? putPacked(name, newValue) : putInTable(name, newValue, keepsExpiry);
     }
 
-    private void create() {
-        table.create(key, LISTPACK_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
-        record = table.find(key);
+    private void createEmptyHash() {
+        table.createRecord(currentKey, LISTPACK_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
+        currentRecord = table.find(currentKey);
         Listpack.create(listpackAddress());
     }
 
     /// Whether the hash can stay packed with this field.
     private boolean staysPackedWith(Slice name, Slice newValue) {
-        var limits = access.encodings();
+        var limits = access.encodingLimits();
         return name.length() <= limits.hashValueBytesMax()
                 && newValue.length() <= limits.hashValueBytesMax()
                 && Listpack.canGrow(Listpack.bytes(listpackAddress()), name.length() + (long) newValue.length(), 2)
@@ -330,10 +330,11 @@ public final class Hashes {
     }
 
     private void appendPacked(Slice name, Slice newValue) {
-        resizeListpack(Listpack.bytes(listpackAddress()) + Listpack.entryBytes(name) + Listpack.entryBytes(newValue));
-        Listpack.insert(listpackAddress(), Listpack.end(listpackAddress()), name);
-        Listpack.insert(listpackAddress(), Listpack.end(listpackAddress()), newValue);
-        search.onNameAdded(name);
+        resizeListpack(
+                Listpack.bytes(listpackAddress()) + Listpack.entryBytesFor(name) + Listpack.entryBytesFor(newValue));
+        Listpack.insert(listpackAddress(), Listpack.entriesEndAddress(listpackAddress()), name);
+        Listpack.insert(listpackAddress(), Listpack.entriesEndAddress(listpackAddress()), newValue);
+        listpackSearch.onNameAdded(name);
     }
 
     private boolean putPacked(Slice name, Slice newValue) {
@@ -342,10 +343,10 @@ public final class Hashes {
             appendPacked(name, newValue);
             return true;
         }
-        int newBytes = Listpack.entryBytes(newValue);
+        int newBytes = Listpack.entryBytesFor(newValue);
         int bytes = Listpack.bytes(listpackAddress());
         long offset = Listpack.next(entry) - listpackAddress();
-        int growth = newBytes - Listpack.bytesOf(listpackAddress() + offset);
+        int growth = newBytes - Listpack.storedEntryBytes(listpackAddress() + offset);
         if (growth > 0) {
             resizeListpack(bytes + growth);
         }
@@ -357,10 +358,10 @@ public final class Hashes {
     }
 
     private void resizeListpack(int bytes) {
-        record = table.resize(record, bytes, false);
+        currentRecord = table.resizeValue(currentRecord, bytes, false);
     }
 
-    private boolean putMember(Slice name, Slice newValue, boolean keepsExpiry) {
+    private boolean putInTable(Slice name, Slice newValue, boolean keepsExpiry) {
         long member = members.find(name);
         if (member != 0 && MemberRecord.hasScoreOrExpiry(member)) {
             replaceExpiringField(member, name, newValue, keepsExpiry);
@@ -390,7 +391,7 @@ public final class Hashes {
     /// Converts the hash to the encoding without expiry times, if no field has an expiry time any more.
     private void convertIfNoFieldExpires() {
         if (FieldTimes.expiringFieldCount(headerAddress()) == 0) {
-            record = table.convertEncoding(record, TABLE_KIND, MemberTable.HEADER_BYTES);
+            currentRecord = table.convertEncoding(currentRecord, TABLE_KIND, MemberTable.HEADER_BYTES);
             members.open(headerAddress());
         }
     }
@@ -399,7 +400,7 @@ public final class Hashes {
     public void expireAt(Slice name, long atMs) {
         changeCount++;
         if (!hasFieldExpiry()) {
-            convertToFieldExpiryTable();
+            convertToTableWithExpiry();
         }
         long member = members.find(name);
         if (!MemberRecord.hasScoreOrExpiry(member)) {
@@ -409,14 +410,14 @@ public final class Hashes {
         }
         MemberRecord.setScoreOrExpiry(member, atMs);
         members.lowerEarliestExpiry(atMs);
-        table.noteFieldExpiry(record);
+        table.noteFieldExpiry(currentRecord);
     }
 
-    private void convertToFieldExpiryTable() {
+    private void convertToTableWithExpiry() {
         if (isPacked()) {
-            convertListpackToTable(FIELD_EXPIRY_TABLE_KIND, FieldTimes.HEADER_BYTES);
+            convertListpackToTable(TABLE_WITH_EXPIRY_KIND, FieldTimes.HEADER_BYTES);
         } else {
-            record = table.convertEncoding(record, FIELD_EXPIRY_TABLE_KIND, FieldTimes.HEADER_BYTES);
+            currentRecord = table.convertEncoding(currentRecord, TABLE_WITH_EXPIRY_KIND, FieldTimes.HEADER_BYTES);
             members.open(headerAddress());
         }
         FieldTimes.create(headerAddress());
@@ -439,17 +440,18 @@ public final class Hashes {
         int bytes = Listpack.bytes(listpackAddress());
         long copy = cache.allocate(bytes);
         Memory.copy(listpackAddress(), copy, bytes);
-        record = table.replace(record, key, kind, headerBytes, KeyRecord.expiresAt(record));
-        members.create(KeyRecord.valueAddress(record));
+        currentRecord =
+                table.replaceRecord(currentRecord, currentKey, kind, headerBytes, KeyRecord.expiresAt(currentRecord));
+        members.create(KeyRecord.valueAddress(currentRecord));
         for (var all = elements.open(LISTPACK_KIND, copy); all.next(); ) {
-            putMember(all.name(), all.value(), false);
+            putInTable(all.elementName(), all.fieldValue(), false);
         }
         cache.free(copy, bytes);
     }
 
     /// Removes a field of the current hash; returns whether it existed.
     public boolean remove(Slice name) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return false;
         }
         if (isPacked()) {
@@ -465,10 +467,10 @@ public final class Hashes {
                 return false;
             }
             if (MemberRecord.hasScoreOrExpiry(member)) {
-                members.removeWithExpiry();
+                members.removeFoundExpiringMember();
                 convertIfNoFieldExpires();
             } else {
-                members.remove();
+                members.removeFoundMember();
             }
         }
         changeCount++;
@@ -488,15 +490,15 @@ public final class Hashes {
         if (changeCount == 0) {
             return;
         }
-        access.reportChange(key, event);
+        access.reportChange(currentKey, event);
         if (extraEvent != null) {
-            access.reportEvent(key, extraEvent);
+            access.reportEvent(currentKey, extraEvent);
         }
         if (count() == 0) {
-            table.find(key);
-            table.remove();
-            record = 0;
-            access.reportEvent(key, Event.DEL);
+            table.find(currentKey);
+            table.removeFoundRecord();
+            currentRecord = 0;
+            access.reportEvent(currentKey, Event.DEL);
         }
     }
 }

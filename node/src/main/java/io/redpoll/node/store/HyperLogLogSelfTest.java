@@ -31,7 +31,7 @@ final class HyperLogLogSelfTest {
     }
 
     private @Nullable String checkRegisters(long address) {
-        var expected = new int[HyperLogLogSketch.REGISTERS];
+        var expected = new int[HyperLogLogSketch.REGISTER_COUNT];
         for (int round = 0; round < ROUNDS; round++) {
             for (int i = 0; i < expected.length; i++) {
                 expected[i] = random.nextInt(64);
@@ -49,10 +49,10 @@ final class HyperLogLogSelfTest {
 
     private @Nullable String checkEstimates(long elementAddress) {
         var dense = new HyperLogLogSketch();
-        dense.create(SPARSE_BYTES_MAX);
-        dense.toDense();
+        dense.createEmpty(SPARSE_BYTES_MAX);
+        dense.convertToDense();
         var sparse = new HyperLogLogSketch();
-        sparse.create(SPARSE_BYTES_MAX);
+        sparse.createEmpty(SPARSE_BYTES_MAX);
         var element = new Slice();
         long salt = random.nextLong();
         int next = 1;
@@ -71,7 +71,7 @@ final class HyperLogLogSelfTest {
                 long error = Math.abs(estimate - added);
                 double bound = added == 10
                         ? 1
-                        : Math.ceil(STANDARD_ERRORS_MAX * 1.04 / Math.sqrt(HyperLogLogSketch.REGISTERS) * added);
+                        : Math.ceil(STANDARD_ERRORS_MAX * 1.04 / Math.sqrt(HyperLogLogSketch.REGISTER_COUNT) * added);
                 if (error > bound) {
                     return "Too big error. card:" + added + " abserr:" + error;
                 }
@@ -84,6 +84,6 @@ final class HyperLogLogSelfTest {
     private static long estimateCardinality(HyperLogLogSketch sketch) {
         var histogram = new int[64];
         HyperLogLogSketch.fillHistogram(sketch.address(), sketch.length(), histogram);
-        return Cardinality.of(histogram);
+        return Cardinality.estimate(histogram);
     }
 }

@@ -38,10 +38,10 @@ import org.jspecify.annotations.Nullable;
 /// The object can be used for one sketch after another. A dense sketch is changed in place, a sparse one in a copy, so
 /// that nothing has changed if its bytes turn out to be damaged. Used by one thread.
 final class HyperLogLogSketch {
-    static final int REGISTERS = 1 << 14;
+    static final int REGISTER_COUNT = 1 << 14;
     static final int HEADER_BYTES = 16;
     static final int CARDINALITY_OFFSET = 8;
-    static final int DENSE_BYTES = HEADER_BYTES + REGISTERS * 6 / 8;
+    static final int DENSE_BYTES = HEADER_BYTES + REGISTER_COUNT * 6 / 8;
 
     private static final int MAGIC = 'H' | ('Y' << 8) | ('L' << 16) | ('L' << 24);
     private static final int DENSE = 0;
@@ -49,14 +49,14 @@ final class HyperLogLogSketch {
     private static final long STALE_CARDINALITY_BIT = Long.MIN_VALUE;
     private static final int EMPTY_BYTES = HEADER_BYTES + 2;
 
-    private static final int SPARSE_RUN_MAX = 32;
+    private static final int SPARSE_REGISTER_VALUE_MAX = 32;
     private static final int VALUE_CODE_SPAN_MAX = 4;
     private static final int SHORT_ZERO_CODE_SPAN_MAX = 64;
 
     /// No valid sketch is longer, because each code describes at least one register.
-    private static final int SPARSE_BYTES_LIMIT = HEADER_BYTES + 2 * REGISTERS;
+    private static final int VALID_SPARSE_BYTES_MAX = HEADER_BYTES + 2 * REGISTER_COUNT;
 
-    private static final int SPARSE_COPY_BYTES = SPARSE_BYTES_LIMIT + 8;
+    private static final int SPARSE_COPY_BYTES = VALID_SPARSE_BYTES_MAX + 8;
 
     /// The `hll-sparse-max-bytes` of a replay, and the default of Redis. If a sketch is longer already, a replay
     /// applies no limit to it.
@@ -69,7 +69,7 @@ final class HyperLogLogSketch {
     private long denseCopyAddress;
     private long address;
     private int length;
-    private boolean isCopied;
+    private boolean needsWriteBack;
     private int sparseBytesMax;
     private int replaySparseBytesMax;
     private boolean differsOnReplay;
@@ -99,15 +99,15 @@ final class HyperLogLogSketch {
     // The following methods apply to the current sketch.
 
     /// Starts an empty sketch in the working copy.
-    void create(int bytesMax) {
+    void createEmpty(int bytesMax) {
         prepareScratchAndLimits(bytesMax, EMPTY_BYTES);
         address = sparseCopyAddress;
         length = EMPTY_BYTES;
-        isCopied = true;
+        needsWriteBack = true;
         Memory.putInt(address, MAGIC);
         Memory.putInt(address + 4, SPARSE);
         setCachedCardinality(address, 0);
-        putZeroCode(address + HEADER_BYTES, REGISTERS, 2);
+        putZeroCode(address + HEADER_BYTES, REGISTER_COUNT, 2);
     }
 
     /// Begins to work on a sketch: in place if it is dense, otherwise in a copy.
@@ -116,12 +116,12 @@ final class HyperLogLogSketch {
     void open(long value, int valueLength, int bytesMax) {
         prepareScratchAndLimits(bytesMax, valueLength);
         length = valueLength;
-        isCopied = !isDense(value);
-        if (!isCopied) {
+        needsWriteBack = !isDense(value);
+        if (!needsWriteBack) {
             address = value;
             return;
         }
-        if (valueLength > SPARSE_BYTES_LIMIT) {
+        if (valueLength > VALID_SPARSE_BYTES_MAX) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
         address = sparseCopyAddress;
@@ -134,8 +134,8 @@ final class HyperLogLogSketch {
             sparseCopyAddress = scratchMemory.address();
             denseCopyAddress = sparseCopyAddress + SPARSE_COPY_BYTES;
         }
-        sparseBytesMax = Math.min(bytesMax, SPARSE_BYTES_LIMIT);
-        replaySparseBytesMax = valueLength > REPLAY_SPARSE_BYTES_MAX ? SPARSE_BYTES_LIMIT : REPLAY_SPARSE_BYTES_MAX;
+        sparseBytesMax = Math.min(bytesMax, VALID_SPARSE_BYTES_MAX);
+        replaySparseBytesMax = valueLength > REPLAY_SPARSE_BYTES_MAX ? VALID_SPARSE_BYTES_MAX : REPLAY_SPARSE_BYTES_MAX;
         differsOnReplay = false;
     }
 
@@ -162,8 +162,8 @@ final class HyperLogLogSketch {
     }
 
     /// Whether the sketch was changed in a copy, which must now be written back.
-    boolean isCopied() {
-        return isCopied;
+    boolean needsWriteBack() {
+        return needsWriteBack;
     }
 
     /// Marks the stored cardinality as out of date.
@@ -175,17 +175,19 @@ final class HyperLogLogSketch {
     boolean add(Slice element) {
         long hash = MurmurHash.of(element.address(), element.length(), HASH_SEED);
         int run = Long.numberOfTrailingZeros((hash >>> 14) | (1L << 50)) + 1;
-        return raiseRegister((int) hash & (REGISTERS - 1), run);
+        return raiseRegister((int) hash & (REGISTER_COUNT - 1), run);
     }
 
     /// Raises a register to at least this value; returns whether it was lower.
     ///
     /// @throws InvalidHyperLogLogException if the codes end before the register
     boolean raiseRegister(int register, int run) {
-        return isDense(address) ? raiseDense(address + HEADER_BYTES, register, run) : raiseSparse(register, run);
+        return isDense(address)
+                ? raiseDenseRegister(address + HEADER_BYTES, register, run)
+                : raiseSparseRegister(register, run);
     }
 
-    private static boolean raiseDense(long registers, int register, int run) {
+    private static boolean raiseDenseRegister(long registers, int register, int run) {
         if (run <= denseRegister(registers, register)) {
             return false;
         }
@@ -213,8 +215,8 @@ final class HyperLogLogSketch {
         }
     }
 
-    private boolean raiseSparse(int register, int run) {
-        if (run > SPARSE_RUN_MAX) {
+    private boolean raiseSparseRegister(int register, int run) {
+        if (run > SPARSE_REGISTER_VALUE_MAX) {
             return convertToDenseAndRaise(register, run);
         }
         long end = address + length;
@@ -276,12 +278,12 @@ final class HyperLogLogSketch {
     }
 
     private boolean convertToDenseAndRaise(int register, int run) {
-        toDense();
-        return raiseDense(address + HEADER_BYTES, register, run);
+        convertToDense();
+        return raiseDenseRegister(address + HEADER_BYTES, register, run);
     }
 
     /// Makes the sketch dense, in a copy; returns false if it already was.
-    boolean toDense() {
+    boolean convertToDense() {
         if (isDense(address)) {
             return false;
         }
@@ -292,7 +294,7 @@ final class HyperLogLogSketch {
         int register = 0;
         for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
             int span = codeSpan(at, end);
-            if (register + span > REGISTERS) {
+            if (register + span > REGISTER_COUNT) {
                 throw InvalidHyperLogLogException.CORRUPTED;
             }
             if (isValueCode(at)) {
@@ -302,7 +304,7 @@ final class HyperLogLogSketch {
             }
             register += span;
         }
-        if (register != REGISTERS) {
+        if (register != REGISTER_COUNT) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
         address = denseCopyAddress;
@@ -316,10 +318,10 @@ final class HyperLogLogSketch {
     /// values.
     static void mergeInto(long address, int length, long registers) {
         if (isDense(address)) {
-            for (int i = 0; i < REGISTERS; i += 8) {
+            for (int i = 0; i < REGISTER_COUNT; i += 8) {
                 long eight = eightDenseRegisters(address + HEADER_BYTES, i);
                 for (int k = 0; k < 8; k++) {
-                    raiseByte(registers + i + k, (int) (eight >>> (6 * k)) & 63);
+                    raiseByteRegister(registers + i + k, (int) (eight >>> (6 * k)) & 63);
                 }
             }
             return;
@@ -328,17 +330,17 @@ final class HyperLogLogSketch {
         int register = 0;
         for (long at = address + HEADER_BYTES; at < end; at += codeBytes(at)) {
             int span = codeSpan(at, end);
-            if (register + span > REGISTERS) {
+            if (register + span > REGISTER_COUNT) {
                 throw InvalidHyperLogLogException.CORRUPTED;
             }
             if (isValueCode(at)) {
                 for (int i = 0; i < span; i++) {
-                    raiseByte(registers + register + i, codeValue(at));
+                    raiseByteRegister(registers + register + i, codeValue(at));
                 }
             }
             register += span;
         }
-        if (register != REGISTERS) {
+        if (register != REGISTER_COUNT) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
     }
@@ -349,7 +351,7 @@ final class HyperLogLogSketch {
         return (Memory.getInt(at) & 0xffff_ffffL) | ((Memory.getShort(at + 4) & 0xffffL) << 32);
     }
 
-    private static void raiseByte(long at, int run) {
+    private static void raiseByteRegister(long at, int run) {
         if (run > Memory.getByte(at)) {
             Memory.putByte(at, (byte) run);
         }
@@ -358,7 +360,7 @@ final class HyperLogLogSketch {
     /// Counts how many registers have each value; `histogram` has 64 elements.
     static void fillHistogram(long address, int length, int[] histogram) {
         if (isDense(address)) {
-            for (int i = 0; i < REGISTERS; i += 8) {
+            for (int i = 0; i < REGISTER_COUNT; i += 8) {
                 long eight = eightDenseRegisters(address + HEADER_BYTES, i);
                 for (int k = 0; k < 8; k++) {
                     histogram[(int) (eight >>> (6 * k)) & 63]++;
@@ -372,18 +374,18 @@ final class HyperLogLogSketch {
             int span = codeSpan(at, end);
             histogram[isValueCode(at) ? codeValue(at) : 0] += span;
             register += span;
-            if (register > REGISTERS) {
+            if (register > REGISTER_COUNT) {
                 break;
             }
         }
-        if (register != REGISTERS) {
+        if (register != REGISTER_COUNT) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
     }
 
     /// The codes of a sparse sketch as text: `z:`, `Z:` and `v:` for the three kinds.
     static String describeSparseCodes(long address, int length) {
-        if (length > SPARSE_BYTES_LIMIT) {
+        if (length > VALID_SPARSE_BYTES_MAX) {
             throw InvalidHyperLogLogException.CORRUPTED;
         }
         var text = new StringBuilder();

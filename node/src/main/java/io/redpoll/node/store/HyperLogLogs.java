@@ -22,7 +22,7 @@ public final class HyperLogLogs {
     private @Nullable MemorySegment unionMemory;
     private long unionRegistersAddress;
     private boolean isUnionDense;
-    private final Slice view = new Slice();
+    private final Slice valueView = new Slice();
     private boolean isChanged;
 
     HyperLogLogs(RecordAccess access, Strings strings) {
@@ -40,12 +40,12 @@ public final class HyperLogLogs {
     }
 
     /// Begins to add elements to a key, which is created if needed. The caller must use no other key until it calls
-    /// [#close(Slice)] or [#mergeUnionInto(Slice)].
-    public void open(Slice key) {
+    /// [#finishAdding(Slice)] or [#mergeUnionInto(Slice)].
+    public void openForAdding(Slice key) {
         long record = strings.findForWrite(key);
         isChanged = record == 0;
         if (record == 0) {
-            sketch.create(sparseBytesMax());
+            sketch.createEmpty(sparseBytesMax());
             return;
         }
         requireSketch(record);
@@ -59,13 +59,13 @@ public final class HyperLogLogs {
 
     /// The string that was just stored, if a replay of the command would store another one; otherwise null. Valid until
     /// the next key is opened.
-    public @Nullable Slice valueToJournal() {
-        return sketch.differsOnReplay() ? view.point(sketch.address(), sketch.length()) : null;
+    public @Nullable Slice valueIfReplayWouldDiffer() {
+        return sketch.differsOnReplay() ? valueView.point(sketch.address(), sketch.length()) : null;
     }
 
     /// The most work, in units of 100 ns, of raising so many registers of the open key. In a sparse sketch, each
     /// search for a register starts at the first code.
-    public long stepsToRaiseRegisters(long count) {
+    public long estimateRegisterUpdateWork(long count) {
         if (HyperLogLogSketch.isDense(sketch.address())) {
             return 0;
         }
@@ -81,22 +81,22 @@ public final class HyperLogLogs {
     /// Stores the added elements.
     ///
     /// @return whether the key is new or a register has changed
-    public boolean close(Slice key) {
+    public boolean finishAdding(Slice key) {
         if (isChanged) {
             sketch.invalidateCardinality();
-            store(key);
+            storeSketch(key);
         }
         return isChanged;
     }
 
-    private void store(Slice key) {
+    private void storeSketch(Slice key) {
         long record = table.find(key);
-        if (sketch.isCopied()) {
+        if (sketch.needsWriteBack()) {
             int length = sketch.length();
-            record = record == 0 ? strings.create(key, length) : table.resize(record, length, false);
+            record = record == 0 ? strings.create(key, length) : table.resizeValue(record, length, false);
             Memory.copy(sketch.address(), KeyRecord.valueAddress(record), length);
         }
-        KeyRecord.setKind(record, Strings.EDITED_KIND);
+        KeyRecord.setKind(record, Strings.EDITED_IN_PLACE_KIND);
         access.reportChange(key, Event.PFADD);
     }
 
@@ -114,7 +114,7 @@ public final class HyperLogLogs {
         }
         Arrays.fill(histogram, 0);
         HyperLogLogSketch.fillHistogram(address, KeyRecord.valueLength(record), histogram);
-        return Cardinality.of(histogram);
+        return Cardinality.estimate(histogram);
     }
 
     /// Like [#count(Slice)], and caches the result in the value. That does not count as a change, but the
@@ -127,21 +127,21 @@ public final class HyperLogLogs {
         long counted = count(record);
         long address = KeyRecord.valueAddress(record);
         if (HyperLogLogSketch.cachedCardinality(address) < 0) {
-            table.snapshotBeforeChange();
+            table.copyToSnapshotBeforeChange();
             HyperLogLogSketch.setCachedCardinality(address, counted);
             int at = HyperLogLogSketch.CARDINALITY_OFFSET;
-            access.reportCachedResult(key, at, view.point(address + at, Long.BYTES));
+            access.reportCachedResult(key, at, valueView.point(address + at, Long.BYTES));
         }
         return counted;
     }
 
     /// Begins a union of keys.
-    public void begin() {
+    public void beginUnion() {
         if (unionMemory == null) {
-            unionMemory = Arena.ofAuto().allocate(HyperLogLogSketch.REGISTERS, 8);
+            unionMemory = Arena.ofAuto().allocate(HyperLogLogSketch.REGISTER_COUNT, 8);
             unionRegistersAddress = unionMemory.address();
         }
-        Memory.fill(unionRegistersAddress, HyperLogLogSketch.REGISTERS, (byte) 0);
+        Memory.fill(unionRegistersAddress, HyperLogLogSketch.REGISTER_COUNT, (byte) 0);
         isUnionDense = false;
     }
 
@@ -160,36 +160,36 @@ public final class HyperLogLogs {
 
     /// The estimated number of elements of the union.
     public long countUnion() {
-        return Cardinality.of(histogramOfUnion());
+        return Cardinality.estimate(histogramOfUnion());
     }
 
     private int[] histogramOfUnion() {
         Arrays.fill(histogram, 0);
-        for (int i = 0; i < HyperLogLogSketch.REGISTERS; i++) {
+        for (int i = 0; i < HyperLogLogSketch.REGISTER_COUNT; i++) {
             histogram[Memory.getByte(unionRegistersAddress + i)]++;
         }
         return histogram;
     }
 
-    /// Like [#stepsToRaiseRegisters(long)], for [#mergeUnionInto(Slice)].
-    public long stepsToMerge() {
-        return isUnionDense ? 0 : stepsToRaiseRegisters(HyperLogLogSketch.REGISTERS - histogramOfUnion()[0]);
+    /// Like [#estimateRegisterUpdateWork(long)], for [#mergeUnionInto(Slice)].
+    public long estimateMergeWork() {
+        return isUnionDense ? 0 : estimateRegisterUpdateWork(HyperLogLogSketch.REGISTER_COUNT - histogramOfUnion()[0]);
     }
 
     /// Merges the union into the open key, and stores it. If the key exists, it must have been added to the union. The
     /// result is dense if any key of the union is dense.
     public void mergeUnionInto(Slice key) {
         if (isUnionDense) {
-            sketch.toDense();
+            sketch.convertToDense();
         }
-        for (int i = 0; i < HyperLogLogSketch.REGISTERS; i++) {
+        for (int i = 0; i < HyperLogLogSketch.REGISTER_COUNT; i++) {
             int run = Memory.getByte(unionRegistersAddress + i);
             if (run > 0) {
                 sketch.raiseRegister(i, run);
             }
         }
         sketch.invalidateCardinality();
-        store(key);
+        storeSketch(key);
     }
 
     // The following methods are for debugging. The key must exist.
@@ -205,11 +205,11 @@ public final class HyperLogLogs {
     }
 
     /// Converts a sparse sketch to a dense one; returns whether it was sparse.
-    public boolean toDense(Slice key) {
-        open(key);
-        boolean wasSparse = sketch.toDense();
+    public boolean convertToDense(Slice key) {
+        openForAdding(key);
+        boolean wasSparse = sketch.convertToDense();
         if (wasSparse) {
-            store(key);
+            storeSketch(key);
         }
         return wasSparse;
     }
@@ -228,7 +228,7 @@ public final class HyperLogLogs {
     }
 
     private int sparseBytesMax() {
-        return (int) Math.min(access.encodings().hllSparseBytesMax(), Integer.MAX_VALUE);
+        return (int) Math.min(access.encodingLimits().hllSparseBytesMax(), Integer.MAX_VALUE);
     }
 
     private long readSketchRecord(Slice key) {

@@ -18,14 +18,14 @@ import io.redpoll.platform.bytes.Slice;
 ///
 /// So a key and a value of 16 bytes each need 40 bytes.
 final class KeyRecord {
-    static final int KEY_LENGTH_SHORT_MAX = 65535;
-    static final int VALUE_LENGTH_SHORT_MAX = 255;
+    static final int SHORT_KEY_LENGTH_MAX = 65535;
+    static final int SHORT_VALUE_LENGTH_MAX = 255;
 
     static final long HAS_EXPIRY = 1 << 8;
     static final long HAS_LONG_LENGTHS = 1 << 9;
     static final long HAS_SPARE_CAPACITY = 1 << 10;
 
-    private static final long OPTIONS_MASK = HAS_EXPIRY | HAS_LONG_LENGTHS | HAS_SPARE_CAPACITY;
+    private static final long LAYOUT_FLAGS_MASK = HAS_EXPIRY | HAS_LONG_LENGTHS | HAS_SPARE_CAPACITY;
 
     /// The current snapshot has this record already, or does not need it because the record is newer.
     private static final long IS_IN_SNAPSHOT = 1 << 11;
@@ -114,7 +114,7 @@ final class KeyRecord {
         return keyAddress(record) + keyLength(record);
     }
 
-    static boolean hasKey(long record, long address, int length) {
+    static boolean keyEquals(long record, long address, int length) {
         long header = header(record);
         return keyLength(record, header) == length && Memory.equal(record + keyOffset(header), address, length);
     }
@@ -153,22 +153,23 @@ final class KeyRecord {
     }
 
     /// The options that a record needs for these lengths.
-    static long optionsFor(int keyLength, long valueLength, boolean expires, boolean hasSpareCapacity) {
-        boolean isLong = hasSpareCapacity || keyLength > KEY_LENGTH_SHORT_MAX || valueLength > VALUE_LENGTH_SHORT_MAX;
+    static long layoutFlagsFor(int keyLength, long valueLength, boolean expires, boolean hasSpareCapacity) {
+        boolean isLong = hasSpareCapacity || keyLength > SHORT_KEY_LENGTH_MAX || valueLength > SHORT_VALUE_LENGTH_MAX;
         return (expires ? HAS_EXPIRY : 0)
                 | (isLong ? HAS_LONG_LENGTHS : 0)
                 | (hasSpareCapacity ? HAS_SPARE_CAPACITY : 0);
     }
 
-    static long options(long record) {
-        return header(record) & OPTIONS_MASK;
+    static long layoutFlags(long record) {
+        return header(record) & LAYOUT_FLAGS_MASK;
     }
 
     /// Writes everything except the key and the value, whose addresses are then [#keyAddress(long)] and
     /// [#valueAddress(long)].
     ///
-    /// @param kind the result of [Encoding#kind(int, int)]; for a string, [Type#STRING] or [Strings#EDITED_KIND]
-    static void write(
+    /// @param kind the result of [Encoding#kind(int, int)]; for a string, [Type#STRING] or
+    ///     [Strings#EDITED_IN_PLACE_KIND]
+    static void writeMetadata(
             long record,
             int kind,
             long options,
@@ -240,7 +241,7 @@ final class KeyRecord {
     }
 
     private static int keyOffset(long header) {
-        return HEADER_BYTES + (Long.bitCount(header & OPTIONS_MASK) << 3);
+        return HEADER_BYTES + (Long.bitCount(header & LAYOUT_FLAGS_MASK) << 3);
     }
 
     private static long lengthsAddress(long record, long header) {

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class KeyTable {
     /// The record of a longer key shrinks only when half of it is free. Otherwise one command could copy the key for
     /// each of its elements.
-    private static final int COPIED_KEY_BYTES_MAX = 4 << 10;
+    private static final int EAGER_SHRINK_KEY_BYTES_MAX = 4 << 10;
 
     private final RecordAccess access;
     private final Databases databases;
@@ -43,7 +43,7 @@ final class KeyTable {
         this.segments = new SegmentedHashTable(
                 cache, record -> KeyRecord.key(record, hashedKey).hash());
         this.reclaimer = reclaimer;
-        this.database = databases.get(0);
+        this.database = databases.getOrCreate(0);
     }
 
     /// Sets the initial capacity of new slot tables, in keys.
@@ -72,7 +72,7 @@ final class KeyTable {
         int buckets = Segment.bucketCount(word);
         long tag = Segment.tagOfHash(word, hash);
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(buckets);
+        long end = first + Segment.totalBucketBytes(buckets);
         long bucket = first + (long) Segment.homeBucket(tag, buckets) * Segment.BUCKET_BYTES;
         long keyAddress = key.address();
         int keyLength = key.length();
@@ -81,7 +81,7 @@ final class KeyTable {
                 long entry = Memory.getLong(bucket + i);
                 if (Segment.tagOfEntry(entry) == tag) {
                     long record = Segment.record(entry);
-                    if (record != 0 && KeyRecord.hasKey(record, keyAddress, keyLength)) {
+                    if (record != 0 && KeyRecord.keyEquals(record, keyAddress, keyLength)) {
                         foundCellAddress = bucket + i;
                         foundRecord = record;
                         return record;
@@ -129,20 +129,20 @@ final class KeyTable {
         return databases.snapshot() != null;
     }
 
-    /// An estimate of the work of [#snapshotBeforeChange()]; 0 if no snapshot needs the found record.
-    long snapshotCopySteps() {
-        return snapshotCopySteps(foundSegment, foundRecord);
+    /// An estimate of the work of [#copyToSnapshotBeforeChange()]; 0 if no snapshot needs the found record.
+    long estimateSnapshotWork() {
+        return estimateSnapshotWork(foundSegment, foundRecord);
     }
 
-    /// Like [#snapshotCopySteps()], for any record of a segment.
-    long snapshotCopySteps(long segmentWord, long record) {
+    /// Like [#estimateSnapshotWork()], for any record of a segment.
+    long estimateSnapshotWork(long segmentWord, long record) {
         var snapshot = databases.snapshot();
-        return snapshot == null || snapshot.isRecordSaved(segmentWord, record) ? 0 : ValueWork.copySteps(record);
+        return snapshot == null || snapshot.isRecordSaved(segmentWord, record) ? 0 : ValueWork.stepsToCopy(record);
     }
 
     /// Passes the found record to the snapshot in progress, unless the snapshot already has it. Call it before anything
     /// in the record changes.
-    void snapshotBeforeChange() {
+    void copyToSnapshotBeforeChange() {
         var snapshot = databases.snapshot();
         if (snapshot != null && foundRecord != 0) {
             if (exporter == null) {
@@ -164,14 +164,15 @@ final class KeyTable {
 
     /// Creates a record for a key that was not found. The caller must write the value's bytes.
     ///
-    /// @throws ValueTooLongException before anything was changed; also thrown by [#replace] and [#resize]
-    long create(Slice key, int kind, long newLength, long expiresAtMs) {
+    /// @throws ValueTooLongException before anything was changed; also thrown by [#replaceRecord] and
+    ///     [#resizeValue]
+    long createRecord(Slice key, int kind, long newLength, long expiresAtMs) {
         int valueLength = KeyRecord.checkedLength(newLength);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
-        long options = KeyRecord.optionsFor(keyLength, valueLength, expires, false);
+        long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
         long record = cache.allocate(KeyRecord.neededBytes(options, keyLength, valueLength));
-        KeyRecord.write(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.usageMark());
+        KeyRecord.writeMetadata(record, kind, options, keyLength, valueLength, expiresAtMs, 0, access.usageMark());
         Memory.copy(key.address(), KeyRecord.keyAddress(record), keyLength);
 
         foundSegment =
@@ -181,7 +182,7 @@ final class KeyTable {
         Segment.setCount(foundSegment, Segment.count(foundSegment) + 1);
         excludeFromSnapshot(record);
         database.keyCounts.add(foundSlot, 1);
-        updateFieldExpiryHashCount(0, Encoding.of(kind));
+        updateHashesWithExpiringFields(0, Encoding.encodingOfKind(kind));
         if (expires) {
             database.volatileKeyCounts.add(foundSlot, 1);
             noteKeyExpiry(expiresAtMs);
@@ -191,17 +192,17 @@ final class KeyTable {
     }
 
     /// Changes the type, length and expiry time of the found record. The caller must write the value's bytes.
-    long replace(long record, Slice key, int kind, long newLength, long expiresAtMs) {
+    long replaceRecord(long record, Slice key, int kind, long newLength, long expiresAtMs) {
         int valueLength = KeyRecord.checkedLength(newLength);
-        snapshotBeforeChange();
+        copyToSnapshotBeforeChange();
         reclaimer.freeValue(cache, record);
         int usageMark = KeyRecord.usageMark(record);
         int keyLength = key.length();
         boolean expires = expiresAtMs != ExpiryTime.NONE;
-        updateVolatileCount(KeyRecord.expires(record), expires);
-        updateFieldExpiryHashCount(KeyRecord.encoding(record), Encoding.of(kind));
-        long before = KeyRecord.options(record);
-        long options = KeyRecord.optionsFor(keyLength, valueLength, expires, false);
+        updateVolatileKeyCount(KeyRecord.expires(record), expires);
+        updateHashesWithExpiringFields(KeyRecord.encoding(record), Encoding.encodingOfKind(kind));
+        long before = KeyRecord.layoutFlags(record);
+        long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
         long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         long written = record;
         if ((before & KeyRecord.HAS_SPARE_CAPACITY) != 0
@@ -209,7 +210,7 @@ final class KeyTable {
             written = cache.allocate(bytes);
             replaceBlock(record, written);
         }
-        KeyRecord.write(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
+        KeyRecord.writeMetadata(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
         excludeFromSnapshot(written);
         if (written != record || options != before) {
             Memory.copy(key.address(), KeyRecord.keyAddress(written), keyLength);
@@ -225,29 +226,29 @@ final class KeyTable {
     ///
     /// @param growing whether the value will probably keep growing, in which case a long value gets up to 50 %
     ///     spare capacity
-    long resize(long record, long newLength, boolean growing) {
+    long resizeValue(long record, long newLength, boolean growing) {
         int valueLength = KeyRecord.checkedLength(newLength);
         int keyLength = KeyRecord.keyLength(record);
-        long before = KeyRecord.options(record);
+        long before = KeyRecord.layoutFlags(record);
         boolean hasSpare = (before & KeyRecord.HAS_SPARE_CAPACITY) != 0;
         boolean expires = KeyRecord.expires(record);
-        long options = KeyRecord.optionsFor(keyLength, valueLength, expires, hasSpare);
+        long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, hasSpare);
         long bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         boolean fits = hasSpare
                 ? bytes <= KeyRecord.allocatedBytes(record) && bytes > KeyRecord.allocatedBytes(record) / 2
                 : options == before
                         && SizeClass.forBytes(bytes) == SizeClass.forBytes(KeyRecord.allocatedBytes(record));
-        if (!fits || (hasSpare && isCopiedWithoutSpare(record, valueLength))) {
-            access.beforeCopy(record);
+        if (!fits || (hasSpare && needsCopyWithoutSpareCapacity(record, valueLength))) {
+            access.beforeStringCopy(record);
         }
-        snapshotBeforeChange();
+        copyToSnapshotBeforeChange();
         if (fits) {
             KeyRecord.setValueLength(record, valueLength);
             return record;
         }
-        boolean grows = growing && valueLength > KeyRecord.VALUE_LENGTH_SHORT_MAX;
-        boolean spare = grows || keyLength > COPIED_KEY_BYTES_MAX;
-        options = KeyRecord.optionsFor(keyLength, valueLength, expires, spare);
+        boolean grows = growing && valueLength > KeyRecord.SHORT_VALUE_LENGTH_MAX;
+        boolean spare = grows || keyLength > EAGER_SHRINK_KEY_BYTES_MAX;
+        options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, spare);
         bytes = KeyRecord.neededBytes(options, keyLength, valueLength);
         if (grows) {
             // The capacity depends only on the length, so that a replay never gets more than its master had.
@@ -257,7 +258,7 @@ final class KeyTable {
             bytes = SizeClass.roundUp(bytes);
         }
         long written = cache.allocate(bytes);
-        KeyRecord.write(
+        KeyRecord.writeMetadata(
                 written,
                 KeyRecord.kind(record),
                 options,
@@ -277,9 +278,9 @@ final class KeyTable {
 
     /// A snapshot does not keep the spare capacity. So a replica or a restart may need room for a copy where this node
     /// does not, and this node must not accept more than they can repeat.
-    private static boolean isCopiedWithoutSpare(long record, int newLength) {
+    private static boolean needsCopyWithoutSpareCapacity(long record, int newLength) {
         int keyLength = KeyRecord.keyLength(record);
-        long options = KeyRecord.options(record) & ~KeyRecord.HAS_SPARE_CAPACITY;
+        long options = KeyRecord.layoutFlags(record) & ~KeyRecord.HAS_SPARE_CAPACITY;
         return SizeClass.forBytes(KeyRecord.neededBytes(options, keyLength, newLength))
                 != SizeClass.forBytes(KeyRecord.neededBytes(options, keyLength, KeyRecord.valueLength(record)));
     }
@@ -287,15 +288,15 @@ final class KeyTable {
     /// Changes the encoding and the length of the found record's value. The existing bytes are kept as far as they fit;
     /// the caller must write the rest.
     long convertEncoding(long record, int kind, int valueLength) {
-        long written = resize(record, valueLength, false);
-        updateFieldExpiryHashCount(KeyRecord.encoding(written), Encoding.of(kind));
+        long written = resizeValue(record, valueLength, false);
+        updateHashesWithExpiringFields(KeyRecord.encoding(written), Encoding.encodingOfKind(kind));
         KeyRecord.setKind(written, kind);
         return written;
     }
 
     /// If the found record is a hash with expiring fields, updates the lower bounds for their expiry times.
     void noteFieldExpiry(long record) {
-        if (KeyRecord.encoding(record) == Encoding.TIMED_TABLE) {
+        if (KeyRecord.encoding(record) == Encoding.TABLE_WITH_EXPIRY) {
             lowerEarliestExpiry(FieldTimes.earliest(KeyRecord.valueAddress(record)));
         }
     }
@@ -304,20 +305,20 @@ final class KeyTable {
     void setExpiry(long record, long expiresAtMs) {
         boolean expires = expiresAtMs != ExpiryTime.NONE;
         if (KeyRecord.expires(record) != expires) {
-            access.beforeCopy(record);
+            access.beforeStringCopy(record);
         }
-        snapshotBeforeChange();
-        updateVolatileCount(KeyRecord.expires(record), expires);
+        copyToSnapshotBeforeChange();
+        updateVolatileKeyCount(KeyRecord.expires(record), expires);
         if (KeyRecord.expires(record) && expires) {
             KeyRecord.setExpiresAt(record, expiresAtMs);
         } else if (KeyRecord.expires(record) || expires) {
             int keyLength = KeyRecord.keyLength(record);
             int valueLength = KeyRecord.valueLength(record);
-            long options = KeyRecord.optionsFor(keyLength, valueLength, expires, false);
+            long options = KeyRecord.layoutFlagsFor(keyLength, valueLength, expires, false);
             long written = cache.allocate(KeyRecord.neededBytes(options, keyLength, valueLength));
             int kind = KeyRecord.kind(record);
             int usageMark = KeyRecord.usageMark(record);
-            KeyRecord.write(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
+            KeyRecord.writeMetadata(written, kind, options, keyLength, valueLength, expiresAtMs, 0, usageMark);
             Memory.copy(KeyRecord.keyAddress(record), KeyRecord.keyAddress(written), keyLength + (long) valueLength);
             excludeFromSnapshot(written);
             replaceBlock(record, written);
@@ -328,22 +329,22 @@ final class KeyTable {
     }
 
     /// Removes the found record and its value.
-    void remove() {
-        snapshotBeforeChange();
+    void removeFoundRecord() {
+        copyToSnapshotBeforeChange();
         reclaimer.freeValue(cache, Segment.record(Memory.getLong(foundCellAddress)));
         removeKeepingValue();
     }
 
     /// Removes the found record, but not the data that its value refers to, because that belongs to another record now.
-    /// [#snapshotBeforeChange()] must have been called.
+    /// [#copyToSnapshotBeforeChange()] must have been called.
     void removeKeepingValue() {
         long record = Segment.record(Memory.getLong(foundCellAddress));
         Segment.remove(foundSegment, foundCellAddress);
         int count = Segment.count(foundSegment) - 1;
         Segment.setCount(foundSegment, count);
         database.keyCounts.add(foundSlot, -1);
-        updateVolatileCount(KeyRecord.expires(record), false);
-        updateFieldExpiryHashCount(KeyRecord.encoding(record), 0);
+        updateVolatileKeyCount(KeyRecord.expires(record), false);
+        updateHashesWithExpiringFields(KeyRecord.encoding(record), 0);
         cache.free(record, KeyRecord.allocatedBytes(record));
         if (database.keyCounts.get(foundSlot) == 0) {
             SegmentedHashTable.free(cache, database.tableRoots.get(foundSlot));
@@ -361,7 +362,7 @@ final class KeyTable {
         cache.free(record, KeyRecord.allocatedBytes(record));
     }
 
-    private void updateVolatileCount(boolean hadExpiry, boolean hasExpiry) {
+    private void updateVolatileKeyCount(boolean hadExpiry, boolean hasExpiry) {
         if (hadExpiry != hasExpiry) {
             database.volatileKeyCounts.add(foundSlot, hasExpiry ? 1 : -1);
         }
@@ -369,10 +370,11 @@ final class KeyTable {
 
     /// Updates the slot's count of hashes with expiring fields when a record's [Encoding] changes from `before` to
     /// `after`.
-    private void updateFieldExpiryHashCount(int before, int after) {
-        if (before == Encoding.TIMED_TABLE || after == Encoding.TIMED_TABLE) {
-            database.fieldExpiryHashCounts.add(
-                    foundSlot, (after == Encoding.TIMED_TABLE ? 1 : 0) - (before == Encoding.TIMED_TABLE ? 1 : 0));
+    private void updateHashesWithExpiringFields(int before, int after) {
+        if (before == Encoding.TABLE_WITH_EXPIRY || after == Encoding.TABLE_WITH_EXPIRY) {
+            database.hashesWithExpiringFieldsBySlot.add(
+                    foundSlot,
+                    (after == Encoding.TABLE_WITH_EXPIRY ? 1 : 0) - (before == Encoding.TABLE_WITH_EXPIRY ? 1 : 0));
         }
     }
 

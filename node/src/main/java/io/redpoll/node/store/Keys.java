@@ -35,7 +35,7 @@ public final class Keys {
     public boolean existsIn(int database, Slice key) {
         int currentDatabase = access.database();
         access.selectDatabase(database);
-        boolean exists = peek(key) != 0;
+        boolean exists = peekRecord(key) != 0;
         access.selectDatabase(currentDatabase);
         return exists;
     }
@@ -45,7 +45,7 @@ public final class Keys {
         if (access.findForWrite(key) == 0) {
             return false;
         }
-        table.remove();
+        table.removeFoundRecord();
         access.reportChange(key, Event.DEL);
         return true;
     }
@@ -68,19 +68,19 @@ public final class Keys {
     ///
     /// @param samples how many elements of a large value to measure; the others are assumed to have the same size
     public long memoryUsageBytes(Slice key, long samples) {
-        long record = peek(key);
+        long record = peekRecord(key);
         return record == 0
                 ? -1
                 : SizeClass.roundUp(KeyRecord.allocatedBytes(record))
                         + Long.BYTES
-                        + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), samples);
+                        + ExternalValues.externalBytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), samples);
     }
 
     /// An estimate of the work for a command that reads the whole value: the number of elements of a large collection,
     /// or bytes / 128 of any other value; 0 if there is no key. Does not count as a use.
     public long estimateReadWork(Slice key) {
-        long record = peek(key);
-        return record == 0 ? 0 : ValueWork.readSteps(record);
+        long record = peekRecord(key);
+        return record == 0 ? 0 : ValueWork.stepsToRead(record);
     }
 
     /// Whether a snapshot is in progress that may [need][#estimateSnapshotWork(Slice)] values before they change.
@@ -91,12 +91,12 @@ public final class Keys {
     /// An estimate of the work if the next change must first copy the value to the snapshot in progress; otherwise
     /// 0. The value may have expired.
     public long estimateSnapshotWork(Slice key) {
-        return table.find(key) == 0 ? 0 : table.snapshotCopySteps();
+        return table.find(key) == 0 ? 0 : table.estimateSnapshotWork();
     }
 
     /// Passes a key with its value to a sink; does nothing if there is no key. Does not count as a use.
     public void exportKey(Slice key, SnapshotSink sink) {
-        long record = peek(key);
+        long record = peekRecord(key);
         if (record != 0) {
             exporter.export(access.database(), record, sink);
         }
@@ -111,7 +111,7 @@ public final class Keys {
             return false;
         }
         if (atMs <= access.nowMs()) {
-            table.remove();
+            table.removeFoundRecord();
             access.reportChange(key, Event.DEL);
         } else {
             table.setExpiry(record, atMs);
@@ -132,7 +132,7 @@ public final class Keys {
     /// Removes the value of a key without an event, because a new value with its own event follows.
     public void deleteSilently(Slice key) {
         if (access.findForWrite(key) != 0) {
-            table.remove();
+            table.removeFoundRecord();
         }
     }
 
@@ -144,7 +144,7 @@ public final class Keys {
         if (record != 0) {
             access.reportOverwrite(key, record, type);
             access.markNextKeyAsReplacement();
-            table.remove();
+            table.removeFoundRecord();
         }
     }
 
@@ -171,21 +171,21 @@ public final class Keys {
         if (from.sameAs(to)) {
             return true;
         }
-        access.beforeCopy(renamed);
+        access.beforeStringCopy(renamed);
         int type = KeyRecord.type(renamed);
         long replaced = access.findForWrite(to);
         if (replaced != 0) {
             access.reportOverwrite(to, replaced, type);
-            table.remove();
+            table.removeFoundRecord();
         }
         long source = table.find(from);
         table.find(to);
-        long target =
-                table.create(to, KeyRecord.kind(source), KeyRecord.valueLength(source), KeyRecord.expiresAt(source));
+        long target = table.createRecord(
+                to, KeyRecord.kind(source), KeyRecord.valueLength(source), KeyRecord.expiresAt(source));
         Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), KeyRecord.valueLength(source));
         table.noteFieldExpiry(target);
         table.find(from);
-        table.snapshotBeforeChange();
+        table.copyToSnapshotBeforeChange();
         table.removeKeepingValue();
         access.reportChange(from, Event.RENAME_FROM);
         access.reportChange(to, Event.RENAME_TO);
@@ -202,7 +202,7 @@ public final class Keys {
             return false;
         }
         assert toDatabase != access.database() || !from.sameAs(to) : "a key is copied to itself";
-        access.beforeCopy(source);
+        access.beforeStringCopy(source);
         long expiresAt = KeyRecord.expiresAt(source);
         int currentDatabase = access.database();
         access.selectDatabase(toDatabase);
@@ -216,7 +216,7 @@ public final class Keys {
     /// Moves a key to another database, where it must not exist. The slot is locked.
     ///
     /// @return whether the key existed here and not there
-    public boolean move(Slice key, int toDatabase) {
+    public boolean moveToDatabase(Slice key, int toDatabase) {
         if (access.findForWrite(key) == 0) {
             return false;
         }
@@ -228,12 +228,12 @@ public final class Keys {
             return false;
         }
         long source = table.find(key);
-        access.beforeCopy(source);
-        table.snapshotBeforeChange();
+        access.beforeStringCopy(source);
+        table.copyToSnapshotBeforeChange();
         access.selectDatabase(toDatabase);
         table.find(key);
         int length = KeyRecord.valueLength(source);
-        long target = table.create(key, KeyRecord.kind(source), length, KeyRecord.expiresAt(source));
+        long target = table.createRecord(key, KeyRecord.kind(source), length, KeyRecord.expiresAt(source));
         Memory.copy(KeyRecord.valueAddress(source), KeyRecord.valueAddress(target), length);
         table.noteFieldExpiry(target);
         access.selectDatabase(currentDatabase);
@@ -251,10 +251,10 @@ public final class Keys {
         long replaced = access.findForWrite(key);
         if (replaced != 0) {
             access.reportOverwrite(key, replaced, Encoding.typeOfKind(kind));
-            table.remove();
+            table.removeFoundRecord();
         }
         table.find(key);
-        long target = table.create(key, kind, length, expiresAt);
+        long target = table.createRecord(key, kind, length, expiresAt);
         Memory.copy(value, KeyRecord.valueAddress(target), length);
         ExternalValues.copy(cache, kind, KeyRecord.valueAddress(target));
         table.noteFieldExpiry(target);
@@ -273,36 +273,37 @@ public final class Keys {
     }
 
     /// How often the key is used, from 0 to 255 on a logarithmic scale; −1 if there is no key. Does not count as a use.
-    public int frequency(Slice key) {
-        long record = peek(key);
-        return record == 0 ? -1 : access.frequency(record);
+    public int lfuCounter(Slice key) {
+        long record = peekRecord(key);
+        return record == 0 ? -1 : access.lfuCounter(record);
     }
 
     /// The encoding of the value, with Redis's names for OBJECT ENCODING; null if there is no key. Does not count as a
     /// use.
     public @Nullable String encodingName(Slice key) {
-        long record = peek(key);
+        long record = peekRecord(key);
         if (record == 0) {
             return null;
         }
-        var type = Type.of(KeyRecord.type(record));
+        var type = Type.ofCode(KeyRecord.type(record));
         long value = KeyRecord.valueAddress(record);
-        return type.encodingName(KeyRecord.encoding(record), value, KeyRecord.valueLength(record), access.encodings());
+        return type.encodingName(
+                KeyRecord.encoding(record), value, KeyRecord.valueLength(record), access.encodingLimits());
     }
 
     /// Sets the idle time of a key, in seconds. Does nothing if there is no key, or with an LFU policy.
     public void setIdleSeconds(Slice key, long seconds) {
-        long record = peek(key);
+        long record = peekRecord(key);
         if (record != 0 && !access.isLfuPolicy()) {
             KeyRecord.setUsageMark(record, (int) (access.usageMark() - seconds) & KeyRecord.USAGE_MARK_MASK);
         }
     }
 
     /// Sets the LFU counter of a key, from 0 to 255. Does nothing if there is no key, or without an LFU policy.
-    public void setFrequency(Slice key, int count) {
-        long record = peek(key);
+    public void setLfuCounter(Slice key, int count) {
+        long record = peekRecord(key);
         if (record != 0 && access.isLfuPolicy()) {
-            KeyRecord.setUsageMark(record, Frequency.of(access.usageMark(), count));
+            KeyRecord.setUsageMark(record, Frequency.encodeLfuValue(access.usageMark(), count));
         }
     }
 
@@ -318,7 +319,7 @@ public final class Keys {
 
     /// Whole seconds since the key was read or written; -1 if there is no key.
     public long idleSeconds(Slice key) {
-        long record = peek(key);
+        long record = peekRecord(key);
         return record == 0 ? -1 : KeyRecord.idleSeconds(record, access.usageMark());
     }
 
@@ -346,9 +347,9 @@ public final class Keys {
         return scan.scanFrom(slot, position, count, mayContinue, visitor);
     }
 
-    /// Number of keys in the database: see [Keyspace#size(int)].
+    /// Number of keys in the database: see [Keyspace#keyCount(int)].
     public long count() {
-        return table.database().size();
+        return table.database().keyCount();
     }
 
     /// Passes the next batch of a slot's keys with their values to a sink, including expired ones that are not removed
@@ -372,7 +373,7 @@ public final class Keys {
     }
 
     /// Like [RecordAccess#readWithoutTouch(Slice)], but without statistics and events.
-    private long peek(Slice key) {
+    private long peekRecord(Slice key) {
         long record = table.find(key);
         return record == 0 || KeyRecord.isExpired(record, access.nowMs()) ? 0 : record;
     }

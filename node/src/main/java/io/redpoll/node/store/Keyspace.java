@@ -16,10 +16,10 @@ import java.util.function.Supplier;
 ///
 /// Safe for use by any thread; what needs a slot's lock says so.
 public final class Keyspace {
-    private static final ProcessMemoryLimit PROCESS_LIMIT = ProcessMemoryLimit.ofProcess();
+    private static final ProcessMemoryLimit PROCESS_MEMORY_LIMIT = ProcessMemoryLimit.ofProcess();
 
     /// How far a transaction or script may exceed even a small `maxmemory`.
-    private static final long HEADROOM_BYTES_MIN = 64 << 20;
+    private static final long MAXMEMORY_HEADROOM_BYTES_MIN = 64 << 20;
 
     /// Means every database, as an argument.
     public static final int ALL_DATABASES = -1;
@@ -33,9 +33,9 @@ public final class Keyspace {
     private final EvictionLimit evictionLimit;
     private final LoadLimit loadLimit;
 
-    private volatile Runnable onReplicatedWrite = () -> {};
-    private volatile Runnable onLoad = () -> {};
-    private final Set<Access> accesses = ConcurrentHashMap.newKeySet();
+    private volatile Runnable replicatedWriteListener = () -> {};
+    private volatile Runnable loadListener = () -> {};
+    private final Set<Access> openAccesses = ConcurrentHashMap.newKeySet();
     private final Reclaimer reclaimer;
 
     /// The number of changes without an [Access], and through those that have been closed.
@@ -61,7 +61,7 @@ public final class Keyspace {
     /// Creates an access for one thread, which must close it when it ends.
     public Access openAccess() {
         var access = new Access(this, databases, config, slab, clock);
-        accesses.add(access);
+        openAccesses.add(access);
         return access;
     }
 
@@ -71,12 +71,12 @@ public final class Keyspace {
 
     /// Number of keys in a database, including expired ones that are not removed yet. It is a sum over slots that other
     /// threads may be changing; needs no lock.
-    public long size(int database) {
+    public long keyCount(int database) {
         var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.size();
+        return content == null ? 0 : content.keyCount();
     }
 
-    public long size(int database, int slot) {
+    public long keyCount(int database, int slot) {
         var content = databases.getIfPresent(database);
         return content == null ? 0 : content.keyCounts.get(slot);
     }
@@ -95,15 +95,15 @@ public final class Keyspace {
     }
 
     /// Number of hashes in a database with fields that expire.
-    public long fieldExpiryHashCount(int database) {
+    public long hashesWithExpiringFields(int database) {
         var content = databases.getIfPresent(database);
-        return content == null ? 0 : content.fieldExpiryHashCount();
+        return content == null ? 0 : content.hashesWithExpiringFields();
     }
 
     /// Memory that is used by keys and tables. Approximate, because threads report their changes only from time to
     /// time. Even an empty keyspace uses some memory, which counts towards `maxmemory`.
     public long usedMemory() {
-        return usage.bytes();
+        return usage.usedBytes();
     }
 
     /// Bytes that the allocator got from the system.
@@ -119,16 +119,16 @@ public final class Keyspace {
 
     /// How often a key is used, from 0 to 255, computed from its `usageMark` in a snapshot. Valid only with an LFU
     /// policy.
-    public int frequency(int usageMark) {
-        return Frequency.decayedCount(usageMark, Frequency.initialMark(clock.nowMs()), config.lfuDecayMinutes());
+    public int lfuCounter(int usageMark) {
+        return Frequency.decayedCount(usageMark, Frequency.initialLfuValue(clock.nowMs()), config.lfuDecayMinutes());
     }
 
     /// Changes of all kinds since the start: about the number that Redis would count. It is a sum over counters that
     /// other threads may be changing; needs no lock.
-    public long changes() {
+    public long changeCount() {
         long sum = changesWithoutOpenAccess.sum();
-        for (var access : accesses) {
-            sum += access.totalChanges();
+        for (var access : openAccesses) {
+            sum += access.totalChangeCount();
         }
         return sum;
     }
@@ -160,7 +160,7 @@ public final class Keyspace {
         locks.lockAll();
         try {
             flushLocked(ALL_DATABASES);
-            onLoad.run();
+            loadListener.run();
         } finally {
             locks.unlockAll();
         }
@@ -170,28 +170,28 @@ public final class Keyspace {
     /// Like [#deleteAll()], for a caller that holds all locks.
     public void deleteAllLocked() {
         flushLocked(ALL_DATABASES);
-        onLoad.run();
+        loadListener.run();
         reclaimer.awaitQueuedWork();
     }
 
     /// Sets what to call, under all locks, when the whole content has changed without a command: it was loaded,
     /// [replaced][#replaceContentFrom] or [deleted][#deleteAll()].
-    public void onLoad(Runnable listener) {
-        onLoad = listener;
+    public void setLoadListener(Runnable listener) {
+        loadListener = listener;
     }
 
     /// Called after files were loaded directly into this keyspace. The caller holds no slot lock.
     public void notifyLoaded() {
         locks.lockAll();
         try {
-            onLoad.run();
+            loadListener.run();
         } finally {
             locks.unlockAll();
         }
     }
 
     /// Whether a write that needs memory must first call [#evict(Access)]. Fast; needs no lock.
-    public boolean isOverLimit() {
+    public boolean isOverEvictionLimit() {
         long limit = evictionLimit.limitBytes();
         return limit != EvictionLimit.NO_LIMIT && usage.isAbove(limit, slab.usedBytes());
     }
@@ -206,37 +206,37 @@ public final class Keyspace {
 
     /// The memory use that a command, transaction or script must not exceed if it begins now. Keys are evicted only
     /// between them, so each may add `maxmemory` once more, unless the process has no room for that.
-    public long commandCeilingBytes() {
+    public long commandMemoryCeilingBytes() {
         long limit = config.maxmemoryBytes();
         long doubled = limit == 0 || limit > Long.MAX_VALUE / 2
                 ? Long.MAX_VALUE
-                : Math.max(limit, slab.usedBytes()) + Math.max(limit, HEADROOM_BYTES_MIN);
-        return Math.min(doubled, PROCESS_LIMIT.dataBytesMaxWithinCommand());
+                : Math.max(limit, slab.usedBytes()) + Math.max(limit, MAXMEMORY_HEADROOM_BYTES_MIN);
+        return Math.min(doubled, PROCESS_MEMORY_LIMIT.dataBytesMaxWithinCommand());
     }
 
-    /// Whether this many more bytes would exceed a [ceiling][#commandCeilingBytes()]. Needs no lock.
+    /// Whether this many more bytes would exceed a [ceiling][#commandMemoryCeilingBytes()]. Needs no lock.
     public boolean wouldExceedCeiling(long ceilingBytes, long moreBytes) {
         return ceilingBytes != Long.MAX_VALUE && usage.isAbove(ceilingBytes, slab.usedBytes() + moreBytes);
     }
 
     /// Removes keys by the configured policy until memory is below the limit, or until the time limit for one
     /// command is reached. The access's listener is notified of each key. If the caller holds a slot's lock, keys
-    /// of that slot are not removed. Call it after [Access#begin(int, long)]; the current database of the access
-    /// does not change.
+    /// of that slot are not removed. Call it after [Access#beginCommand(int, long)]; the current database of the
+    /// access does not change.
     ///
     /// @return false if memory is above the limit and no more keys can be evicted, so that the write must be
     ///     refused
     public boolean evict(Access access) {
-        return !isOverLimit() || access.eviction().run();
+        return !isOverEvictionLimit() || access.eviction().evictUntilBelowLimit();
     }
 
     /// Like [#evict(Access)], but also if memory is only slightly above the limit, and without a time limit.
-    public boolean evictExactly(Access access) {
-        return !evictionLimit.isExceededExactly() || access.eviction().runWithoutDeadline();
+    public boolean evictUntilStrictlyWithinLimit(Access access) {
+        return !evictionLimit.isExceededByExactCount() || access.eviction().evictWithoutDeadline();
     }
 
     /// Removes every expired key and field of a hash, and notifies the access's listener of each. It removes only about
-    /// a thousand fields of a slot, so some [may be left][#isExpiryBehind(Access)] afterwards. One thread, which
+    /// a thousand fields of a slot, so some [may be left][#hasExpiryBacklog(Access)] afterwards. One thread, which
     /// holds no slot lock, calls it every few milliseconds. Takes and releases slot locks one at a time. Changes
     /// the current database of the access.
     ///
@@ -247,8 +247,8 @@ public final class Keyspace {
 
     /// Sets the rule for the slots whose keys neither expire in the background nor are evicted. It is asked by any
     /// thread.
-    public void retainSlots(IntPredicate slots) {
-        databases.retainSlots(slots);
+    public void exemptSlotsFromRemoval(IntPredicate slots) {
+        databases.exemptSlotsFromRemoval(slots);
     }
 
     /// Like [#runExpireCycle(Access, long)], but can be stopped.
@@ -278,8 +278,8 @@ public final class Keyspace {
 
     /// Whether the access's last [#runExpireCycle(Access, long)] left keys or fields that were due. If so, the
     /// next cycle should follow soon, after a pause in which other threads can get the slot's lock.
-    public boolean isExpiryBehind(Access access) {
-        return access.expiry().isBehind();
+    public boolean hasExpiryBacklog(Access access) {
+        return access.expiry().hasBacklog();
     }
 
     /// Empties one database, or [#ALL_DATABASES] of them, immediately; the memory is freed in the background. The
@@ -303,7 +303,7 @@ public final class Keyspace {
             var content = databases.getIfPresent(database);
             var running = databases.snapshot();
             if (running != null && content != null) {
-                running.beforeFlush(content);
+                running.beforeDatabaseFlush(content);
             }
             return emptyDatabase(database, bytesPerKey());
         }
@@ -318,7 +318,7 @@ public final class Keyspace {
         double bytesPerKey = bytesPerKey();
         long size = 0;
         for (int each = 0; each < databaseCount(); each++) {
-            if (size(each) > 0) {
+            if (keyCount(each) > 0) {
                 databases.cancelSnapshot();
             }
             size += emptyDatabase(each, bytesPerKey);
@@ -331,7 +331,7 @@ public final class Keyspace {
         if (content == null) {
             return 0;
         }
-        long size = content.size();
+        long size = content.keyCount();
         var tables = content.detachTables(); // also without keys, because that frees the pages of its arrays
         assert (tables.length > 0) == (size > 0) : "an empty slot has no table";
         if (size > 0) {
@@ -345,7 +345,7 @@ public final class Keyspace {
     private double bytesPerKey() {
         long all = 0;
         for (int number = 0; number < databaseCount(); number++) {
-            all += size(number);
+            all += keyCount(number);
         }
         return (double) Math.max(0, slab.usedBytes() - reclaimer.pendingBytes()) / Math.max(1, all);
     }
@@ -357,17 +357,17 @@ public final class Keyspace {
 
     /// Swaps all keys of two databases. The caller holds all locks.
     public void swapDatabasesLocked(int one, int other) {
-        var first = databases.get(one);
-        var second = databases.get(other);
+        var first = databases.getOrCreate(one);
+        var second = databases.getOrCreate(other);
         var running = databases.snapshot();
         if (running != null) {
-            running.beforeSwap(one, other);
+            running.beforeDatabaseSwap(one, other);
         }
         first.swapContentWith(second);
         countChange();
     }
 
-    /// Adds to [#changes()] for a change that concerns no single key. Safe for any thread.
+    /// Adds to [#changeCount()] for a change that concerns no single key. Safe for any thread.
     public void countChange() {
         changesWithoutOpenAccess.increment();
     }
@@ -392,7 +392,7 @@ public final class Keyspace {
         databases.cancelSnapshot();
         emptyAllDatabases();
         databases.takeContentFrom(other.databases);
-        onLoad.run();
+        loadListener.run();
     }
 
     /// Passes the whole content to a sink, for a caller that holds all locks.
@@ -425,22 +425,22 @@ public final class Keyspace {
     public void close() {
         flush(ALL_DATABASES, () -> {});
         reclaimer.close();
-        accesses.forEach(Access::close);
+        openAccesses.forEach(Access::close);
     }
 
-    void onReplicatedWrite(Runnable task) {
-        onReplicatedWrite = task;
+    void setReplicatedWriteListener(Runnable task) {
+        replicatedWriteListener = task;
     }
 
     /// Defragments if memory is short, because a replica that catches up writes faster than its master did. The
     /// caller holds no slot lock.
     public void afterReplicatedWrite() {
-        onReplicatedWrite.run();
+        replicatedWriteListener.run();
     }
 
-    /// See [Databases#freePagesOfEmpty()].
+    /// See [Databases#trimEmptyDatabases()].
     void trimEmptyDatabases() {
-        databases.freePagesOfEmpty();
+        databases.trimEmptyDatabases();
     }
 
     Reclaimer reclaimer() {
@@ -448,12 +448,12 @@ public final class Keyspace {
     }
 
     void unregisterAccess(Access access) {
-        changesWithoutOpenAccess.add(access.totalChanges());
-        accesses.remove(access);
+        changesWithoutOpenAccess.add(access.totalChangeCount());
+        openAccesses.remove(access);
     }
 
     /// Sets what to call when a snapshot or the defragmenter keeps a lock for long. Its result is run afterwards.
-    public void onLongLockHold(Supplier<Runnable> listener) {
-        databases.onLongLockHold(listener);
+    public void setLongLockHoldListener(Supplier<Runnable> listener) {
+        databases.setLongLockHoldListener(listener);
     }
 }

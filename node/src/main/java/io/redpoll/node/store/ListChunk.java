@@ -76,7 +76,7 @@ final class ListChunk {
         return chunk + HEADER_BYTES + Memory.getInt(chunk + ROOM_BEFORE_OFFSET);
     }
 
-    static int count(long chunk) {
+    static int elementCount(long chunk) {
         return Listpack.count(listpack(chunk));
     }
 
@@ -102,7 +102,7 @@ final class ListChunk {
     }
 
     /// Copies the content of a chunk, including its links, to another one that is large enough.
-    static void copy(long chunk, long target, boolean inFront) {
+    static void copyContentTo(long chunk, long target, boolean inFront) {
         setPrevious(target, previous(chunk));
         setNext(target, next(chunk));
         int room = inFront ? blockBytes(target) - usedBytes(chunk) : 0;

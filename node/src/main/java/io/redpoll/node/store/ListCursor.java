@@ -7,10 +7,10 @@ import io.redpoll.node.store.listpack.Listpack;
 /// Valid until the list changes. Used by one thread at a time.
 final class ListCursor {
     /// The chunk that contains the element; 0 if the list is packed.
-    long chunk;
+    long chunkAddress;
 
     /// The element; 0 before the first and after the last one.
-    long entry;
+    long entryAddress;
 
     private long chainHeader;
     private long listpack;
@@ -19,11 +19,11 @@ final class ListCursor {
     /// @param kind the type and encoding, see [Encoding]
     /// @param value the address of the value in its key's record
     ListCursor open(int kind, long value) {
-        isPacked = Encoding.of(kind) == Encoding.LISTPACK;
+        isPacked = Encoding.encodingOfKind(kind) == Encoding.LISTPACK;
         chainHeader = value;
         listpack = value;
-        chunk = 0;
-        entry = 0;
+        chunkAddress = 0;
+        entryAddress = 0;
         return this;
     }
 
@@ -31,70 +31,72 @@ final class ListCursor {
     /// chunks without reading their elements.
     boolean seek(long index) {
         if (isPacked) {
-            entry = Listpack.seek(listpack, index);
-            return entry != 0;
+            entryAddress = Listpack.seek(listpack, index);
+            return entryAddress != 0;
         }
         long count = ChunkChain.elementCount(chainHeader);
         long at = index < 0 ? index + count : index;
         if (at < 0 || at >= count) {
-            entry = 0;
+            entryAddress = 0;
             return false;
         }
         if (at < count / 2) {
-            chunk = ChunkChain.head(chainHeader);
-            for (long size = ListChunk.count(chunk); at >= size; size = ListChunk.count(chunk)) {
+            chunkAddress = ChunkChain.headChunk(chainHeader);
+            for (long size = ListChunk.elementCount(chunkAddress);
+                    at >= size;
+                    size = ListChunk.elementCount(chunkAddress)) {
                 at -= size;
-                chunk = ListChunk.next(chunk);
+                chunkAddress = ListChunk.next(chunkAddress);
             }
         } else {
-            chunk = ChunkChain.tail(chainHeader);
-            at -= count - ListChunk.count(chunk);
+            chunkAddress = ChunkChain.tailChunk(chainHeader);
+            at -= count - ListChunk.elementCount(chunkAddress);
             while (at < 0) {
-                chunk = ListChunk.previous(chunk);
-                at += ListChunk.count(chunk);
+                chunkAddress = ListChunk.previous(chunkAddress);
+                at += ListChunk.elementCount(chunkAddress);
             }
         }
-        listpack = ListChunk.listpack(chunk);
-        entry = Listpack.seek(listpack, at);
+        listpack = ListChunk.listpack(chunkAddress);
+        entryAddress = Listpack.seek(listpack, at);
         return true;
     }
 
     /// Goes to the next element.
     boolean next() {
-        entry = Listpack.next(entry);
-        if (entry == 0 && chunk != 0) {
-            enterChunk(ListChunk.next(chunk), true);
+        entryAddress = Listpack.next(entryAddress);
+        if (entryAddress == 0 && chunkAddress != 0) {
+            enterChunk(ListChunk.next(chunkAddress), true);
         }
-        return entry != 0;
+        return entryAddress != 0;
     }
 
     /// Goes to the previous element.
     boolean previous() {
-        entry = Listpack.previous(listpack, entry);
-        if (entry == 0 && chunk != 0) {
-            enterChunk(ListChunk.previous(chunk), false);
+        entryAddress = Listpack.previous(listpack, entryAddress);
+        if (entryAddress == 0 && chunkAddress != 0) {
+            enterChunk(ListChunk.previous(chunkAddress), false);
         }
-        return entry != 0;
+        return entryAddress != 0;
     }
 
     /// Goes to the first or the last element of a chunk; if the chunk is 0, to the position after the end of the list.
     void enterChunk(long newChunk, boolean atFirstEntry) {
-        chunk = newChunk;
+        chunkAddress = newChunk;
         if (newChunk != 0) {
             listpack = ListChunk.listpack(newChunk);
-            entry = atFirstEntry ? Listpack.first(listpack) : Listpack.last(listpack);
+            entryAddress = atFirstEntry ? Listpack.first(listpack) : Listpack.last(listpack);
         } else {
-            entry = 0;
+            entryAddress = 0;
         }
     }
 
     /// Begins an iteration at the head or at the tail.
-    boolean begin(boolean atHead) {
+    boolean beginIteration(boolean atHead) {
         if (isPacked) {
-            entry = atHead ? Listpack.first(listpack) : Listpack.last(listpack);
+            entryAddress = atHead ? Listpack.first(listpack) : Listpack.last(listpack);
         } else {
-            enterChunk(atHead ? ChunkChain.head(chainHeader) : ChunkChain.tail(chainHeader), atHead);
+            enterChunk(atHead ? ChunkChain.headChunk(chainHeader) : ChunkChain.tailChunk(chainHeader), atHead);
         }
-        return entry != 0;
+        return entryAddress != 0;
     }
 }

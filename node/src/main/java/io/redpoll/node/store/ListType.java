@@ -37,12 +37,12 @@ final class ListType implements ValueType {
     }
 
     @Override
-    public void copy(SlabCache cache, int encoding, long value) {
-        ChunkChain.copy(cache, value);
+    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
+        ChunkChain.copyChunks(cache, value);
     }
 
     @Override
-    public long move(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long value, long position) {
         return mover.moveChunkChain(value, (int) position);
     }
 }

@@ -23,14 +23,14 @@ public final class Lists {
     private final SlabCache cache;
     private final ChunkChain chain;
     private final ListCursor cursor = new ListCursor();
-    private final ListpackText text = new ListpackText();
-    private final ListpackText movedText = new ListpackText();
+    private final ListpackText elementDecoder = new ListpackText();
+    private final ListpackText movedElementDecoder = new ListpackText();
     private final Slice rotatedElement = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
     // The key of the opened list.
-    private Slice key = new Slice();
-    private long record;
+    private Slice currentKey = new Slice();
+    private long currentRecord;
     private long changeCount;
     private boolean hasShrunk;
 
@@ -60,8 +60,8 @@ public final class Lists {
     }
 
     private boolean open(Slice newKey, long found) {
-        key = newKey;
-        record = found;
+        currentKey = newKey;
+        currentRecord = found;
         if (found == 0) {
             return false;
         }
@@ -72,25 +72,25 @@ public final class Lists {
     }
 
     private void openChain() {
-        var limits = access.encodings();
-        chain.open(KeyRecord.valueAddress(record), limits.listNodeBytesMax(), limits.listNodeEntriesMax());
+        var limits = access.encodingLimits();
+        chain.open(KeyRecord.valueAddress(currentRecord), limits.listNodeBytesMax(), limits.listNodeEntriesMax());
     }
 
     private boolean isPacked() {
-        return KeyRecord.kind(record) == LISTPACK_KIND;
+        return KeyRecord.kind(currentRecord) == LISTPACK_KIND;
     }
 
     private long valueAddress() {
-        return KeyRecord.valueAddress(record);
+        return KeyRecord.valueAddress(currentRecord);
     }
 
     private ListCursor openCursor() {
-        return cursor.open(KeyRecord.kind(record), valueAddress());
+        return cursor.open(KeyRecord.kind(currentRecord), valueAddress());
     }
 
     /// Number of elements.
     public long count() {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         return isPacked() ? Listpack.count(valueAddress()) : ChunkChain.elementCount(valueAddress());
@@ -98,18 +98,18 @@ public final class Lists {
 
     /// The element at an index, from 0 or, if negative, from the end; valid until the next call; null if there is none.
     public @Nullable Slice get(long index) {
-        return record != 0 && openCursor().seek(index) ? text.of(cursor.entry) : null;
+        return currentRecord != 0 && openCursor().seek(index) ? elementDecoder.ofEntry(cursor.entryAddress) : null;
     }
 
     /// The first or the last element, which must exist; valid until the next call.
     public Slice peek(boolean atHead) {
-        openCursor().begin(atHead);
-        return text.of(cursor.entry);
+        openCursor().beginIteration(atHead);
+        return elementDecoder.ofEntry(cursor.entryAddress);
     }
 
     /// Returns an iterator that is already positioned at the element with this index, which must exist.
     public ElementIterator elementsFrom(long index) {
-        elements.open(KeyRecord.kind(record), valueAddress());
+        elements.open(KeyRecord.kind(currentRecord), valueAddress());
         elements.seek(index);
         return elements;
     }
@@ -121,12 +121,12 @@ public final class Lists {
     /// @param comparedMax the maximum number of elements to compare
     /// @param visitor returns whether to continue
     public void visitMatchingIndexes(Slice wanted, boolean fromHead, long comparedMax, LongPredicate visitor) {
-        if (record == 0 || !openCursor().begin(fromHead)) {
+        if (currentRecord == 0 || !openCursor().beginIteration(fromHead)) {
             return;
         }
         long index = fromHead ? 0 : count() - 1;
         for (long left = comparedMax; left > 0; left--) {
-            if (Listpack.equals(cursor.entry, wanted) && !visitor.test(index)) {
+            if (Listpack.entryEquals(cursor.entryAddress, wanted) && !visitor.test(index)) {
                 return;
             }
             index += fromHead ? 1 : -1;
@@ -139,16 +139,18 @@ public final class Lists {
     /// Adds a value at an end of the current list.
     public void push(boolean atHead, Slice value) {
         changeCount++;
-        if (record == 0) {
-            table.create(key, LISTPACK_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
-            record = table.find(key);
+        if (currentRecord == 0) {
+            table.createRecord(currentKey, LISTPACK_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
+            currentRecord = table.find(currentKey);
             Listpack.create(valueAddress());
         }
         if (isPacked() && !staysPackedWith(value)) {
             convertListpackToChain();
         }
         if (isPacked()) {
-            insertPacked(atHead ? Listpack.start(valueAddress()) : Listpack.end(valueAddress()), value);
+            insertPacked(
+                    atHead ? Listpack.entriesStartAddress(valueAddress()) : Listpack.entriesEndAddress(valueAddress()),
+                    value);
         } else {
             chain.push(atHead, value);
         }
@@ -157,26 +159,27 @@ public final class Lists {
     /// As in Redis: whether the list can stay packed with this element, without counting the header of its entry
     /// (t_list.c, listTypeTryConvertListpack).
     private boolean staysPackedWith(Slice value) {
-        var limits = access.encodings();
+        var limits = access.encodingLimits();
         return Listpack.bytes(valueAddress()) + (long) value.length() <= limits.listNodeBytesMax()
                 && Listpack.count(valueAddress()) < limits.listNodeEntriesMax();
     }
 
     private void insertPacked(long at, Slice value) {
         long offset = at - valueAddress();
-        resizeListpack(Listpack.bytes(valueAddress()) + Listpack.entryBytes(value));
+        resizeListpack(Listpack.bytes(valueAddress()) + Listpack.entryBytesFor(value));
         Listpack.insert(valueAddress(), valueAddress() + offset, value);
     }
 
     private void resizeListpack(int bytes) {
-        record = table.resize(record, bytes, false);
+        currentRecord = table.resizeValue(currentRecord, bytes, false);
     }
 
     private void convertListpackToChain() {
         int bytes = Listpack.bytes(valueAddress());
         long copy = cache.allocate(bytes);
         Memory.copy(valueAddress(), copy, bytes);
-        record = table.replace(record, key, QUICKLIST_KIND, ChunkChain.HEADER_BYTES, KeyRecord.expiresAt(record));
+        currentRecord = table.replaceRecord(
+                currentRecord, currentKey, QUICKLIST_KIND, ChunkChain.HEADER_BYTES, KeyRecord.expiresAt(currentRecord));
         ChunkChain.create(valueAddress());
         openChain();
         if (!Listpack.isEmpty(copy)) {
@@ -189,8 +192,8 @@ public final class Lists {
     /// may be. The margin keeps the encoding from changing too often, as in Redis (t_list.c,
     /// listTypeTryConvertQuicklist).
     private void packIfShort() {
-        var limits = access.encodings();
-        long only = ChunkChain.head(valueAddress());
+        var limits = access.encodingLimits();
+        long only = ChunkChain.headChunk(valueAddress());
         if (ChunkChain.chunkCount(valueAddress()) != 1) {
             return;
         }
@@ -201,7 +204,8 @@ public final class Lists {
         }
         long copy = cache.allocate(bytes);
         Memory.copy(listpack, copy, bytes);
-        record = table.replace(record, key, LISTPACK_KIND, bytes, KeyRecord.expiresAt(record));
+        currentRecord = table.replaceRecord(
+                currentRecord, currentKey, LISTPACK_KIND, bytes, KeyRecord.expiresAt(currentRecord));
         Memory.copy(copy, valueAddress(), bytes);
         cache.free(copy, bytes);
     }
@@ -224,7 +228,7 @@ public final class Lists {
 
     /// Replaces the element at an index of the current list; returns false if there is none.
     public boolean set(long index, Slice value) {
-        if (record == 0 || !openCursor().seek(index)) {
+        if (currentRecord == 0 || !openCursor().seek(index)) {
             return false;
         }
         changeCount++;
@@ -237,8 +241,8 @@ public final class Lists {
             chain.set(cursor, value);
             return true;
         }
-        long offset = cursor.entry - valueAddress();
-        int growth = Listpack.entryBytes(value) - Listpack.bytesOf(cursor.entry);
+        long offset = cursor.entryAddress - valueAddress();
+        int growth = Listpack.entryBytesFor(value) - Listpack.storedEntryBytes(cursor.entryAddress);
         int bytes = Listpack.bytes(valueAddress());
         if (growth > 0) {
             resizeListpack(bytes + growth);
@@ -265,18 +269,20 @@ public final class Lists {
         if (!isPacked()) {
             chain.insert(cursor, after, value);
         } else {
-            insertPacked(after ? cursor.entry + Listpack.bytesOf(cursor.entry) : cursor.entry, value);
+            insertPacked(
+                    after ? cursor.entryAddress + Listpack.storedEntryBytes(cursor.entryAddress) : cursor.entryAddress,
+                    value);
         }
         return true;
     }
 
     /// Moves the cursor to the first element that equals the value, and returns its index; −1 if there is none.
     private long indexOf(Slice wanted) {
-        if (record == 0 || !openCursor().begin(true)) {
+        if (currentRecord == 0 || !openCursor().beginIteration(true)) {
             return -1;
         }
         for (long index = 0; ; index++) {
-            if (Listpack.equals(cursor.entry, wanted)) {
+            if (Listpack.entryEquals(cursor.entryAddress, wanted)) {
                 return index;
             }
             if (!cursor.next()) {
@@ -289,7 +295,7 @@ public final class Lists {
     ///
     /// @return how many were removed
     public long remove(boolean fromHead, long countMax, Slice wanted) {
-        if (record == 0 || !openCursor().begin(fromHead)) {
+        if (currentRecord == 0 || !openCursor().beginIteration(fromHead)) {
             return 0;
         }
         long count =
@@ -303,11 +309,11 @@ public final class Lists {
     private long removePacked(boolean fromHead, long countMax, Slice wanted) {
         long listpack = valueAddress();
         long count = 0;
-        long entry = cursor.entry;
+        long entry = cursor.entryAddress;
         while (entry != 0 && count < countMax) {
             // In reverse order, removing an entry does not change the addresses of the next ones to check.
             long before = fromHead ? 0 : Listpack.previous(listpack, entry);
-            if (Listpack.equals(entry, wanted)) {
+            if (Listpack.entryEquals(entry, wanted)) {
                 Listpack.remove(listpack, entry, 1);
                 count++;
                 entry = fromHead ? Listpack.entryOrZero(entry) : before;
@@ -323,11 +329,11 @@ public final class Lists {
 
     private long removeFromChain(boolean fromHead, long countMax, Slice wanted) {
         long count = 0;
-        long chunk = fromHead ? ChunkChain.head(valueAddress()) : ChunkChain.tail(valueAddress());
+        long chunk = fromHead ? ChunkChain.headChunk(valueAddress()) : ChunkChain.tailChunk(valueAddress());
         boolean followsChange = false;
         while (chunk != 0 && (count < countMax || followsChange)) {
             long nextChunk = fromHead ? ListChunk.next(chunk) : ListChunk.previous(chunk);
-            int before = ListChunk.count(chunk);
+            int before = ListChunk.elementCount(chunk);
             int removedCount = chain.removeEqual(chunk, fromHead, countMax - count, wanted);
             count += removedCount;
             if ((removedCount > 0 || followsChange) && removedCount < before) {
@@ -370,11 +376,11 @@ public final class Lists {
     ///
     /// @param receiver receives the element before it is moved
     /// @throws WrongTypeException if one of the keys has another type
-    public void move(Slice from, boolean fromHead, Slice to, boolean toHead, Consumer<Slice> receiver) {
+    public void moveElement(Slice from, boolean fromHead, Slice to, boolean toHead, Consumer<Slice> receiver) {
         openForWrite(to);
         openForWrite(from);
-        openCursor().begin(fromHead);
-        var value = movedText.of(cursor.entry);
+        openCursor().beginIteration(fromHead);
+        var value = movedElementDecoder.ofEntry(cursor.entryAddress);
         receiver.accept(value);
         if (from.sameAs(to)) {
             rotate(fromHead, toHead, value);
@@ -395,8 +401,8 @@ public final class Lists {
         Memory.copy(value.address(), copy, bytes);
         pop(fromHead);
         push(toHead, rotatedElement.point(copy, bytes));
-        access.reportChange(key, toHead ? Event.LPUSH : Event.RPUSH);
-        access.reportChange(key, fromHead ? Event.LPOP : Event.RPOP);
+        access.reportChange(currentKey, toHead ? Event.LPUSH : Event.RPUSH);
+        access.reportChange(currentKey, fromHead ? Event.LPOP : Event.RPOP);
         cache.free(copy, bytes);
     }
 
@@ -406,12 +412,12 @@ public final class Lists {
         if (changeCount == 0) {
             return;
         }
-        access.reportChange(key, event);
+        access.reportChange(currentKey, event);
         if (count() == 0) {
-            table.find(key);
-            table.remove();
-            record = 0;
-            access.reportEvent(key, Event.DEL);
+            table.find(currentKey);
+            table.removeFoundRecord();
+            currentRecord = 0;
+            access.reportEvent(currentKey, Event.DEL);
         } else if (hasShrunk && !isPacked()) {
             packIfShort();
         }

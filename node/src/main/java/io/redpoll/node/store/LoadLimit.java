@@ -21,7 +21,7 @@ public final class LoadLimit {
     private static final long REPLICA_EXCESS_BYTES_MAX = 16 << 20;
 
     /// How long a replica waits for clients to be closed and for buffers to be written.
-    private static final int REPLICA_WAIT_MS_MAX = 1_000;
+    private static final int REPLICA_ROOM_TIMEOUT_MS = 1_000;
 
     private static final int UNCHECKED_HEAP_BYTES_MAX = 1 << 20;
 
@@ -33,7 +33,7 @@ public final class LoadLimit {
 
     private final MemoryUsage usage;
     private final Slab slab;
-    private volatile long uncheckedDataBytesMax;
+    private volatile long alwaysAcceptedBytes;
     private volatile boolean isLoading;
     private volatile boolean isExceeded;
     private volatile boolean isReplicating;
@@ -46,17 +46,17 @@ public final class LoadLimit {
     /// Runs a load. Only one may run in the process at a time.
     ///
     /// @throws IOException if the load fails, or the data fits neither into the memory nor on the disk
-    public <T> T run(Load<T> load) throws IOException {
-        return run(load, ALWAYS_ACCEPTED_BYTES);
+    public <T> T runLoad(Load<T> load) throws IOException {
+        return runLoad(load, ALWAYS_ACCEPTED_BYTES);
     }
 
-    /// Like [#run(Load)], while clients may hold much of the memory. Even little data may not fit then.
+    /// Like [#runLoad(Load)], while clients may hold much of the memory. Even little data may not fit then.
     public <T> T runLoadWhileServing(Load<T> load) throws IOException {
-        return run(load, 0);
+        return runLoad(load, 0);
     }
 
-    private <T> T run(Load<T> load, long uncheckedDataBytesMax) throws IOException {
-        this.uncheckedDataBytesMax = uncheckedDataBytesMax;
+    private <T> T runLoad(Load<T> load, long uncheckedDataBytesMax) throws IOException {
+        this.alwaysAcceptedBytes = uncheckedDataBytesMax;
         isExceeded = false;
         isLoading = true;
         Swap.PROCESS.setLoading(true);
@@ -101,15 +101,15 @@ public final class LoadLimit {
     /// Called before a replica fills a buffer with the data of its master.
     ///
     /// @throws ReplicaFullException if this many more bytes do not fit soon
-    public static void requireReplicaRoom(long bytes) {
-        if (MemoryCeiling.LIMIT_BYTES > 0 && !awaitReplicaRoom(bytes, REPLICA_EXCESS_BYTES_MAX)) {
+    public static void requireRoomForMasterData(long bytes) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 && !awaitRoomForMasterData(bytes, REPLICA_EXCESS_BYTES_MAX)) {
             throw new ReplicaFullException();
         }
     }
 
-    private static boolean awaitReplicaRoom(long bytes, long excessBytes) {
+    private static boolean awaitRoomForMasterData(long bytes, long excessBytes) {
         for (int waitedMs = 0; !MemoryCeiling.PROCESS.hasRoom(bytes - excessBytes); waitedMs++) {
-            if (waitedMs == REPLICA_WAIT_MS_MAX || bytes > MemoryCeiling.LIMIT_BYTES) {
+            if (waitedMs == REPLICA_ROOM_TIMEOUT_MS || bytes > MemoryCeiling.LIMIT_BYTES) {
                 return false;
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
@@ -118,9 +118,10 @@ public final class LoadLimit {
     }
 
     /// Whether the replication has room for this many more bytes. If not, it [fails][#isExceeded()].
-    boolean tryReplicaRoom(long bytes) {
+    boolean tryMakeRoomForMasterData(long bytes) {
         if (isReplicating
-                && (isExceeded || (MemoryCeiling.LIMIT_BYTES > 0 && !awaitReplicaRoom(bytes, allowedExcessBytes())))) {
+                && (isExceeded
+                        || (MemoryCeiling.LIMIT_BYTES > 0 && !awaitRoomForMasterData(bytes, allowedExcessBytes())))) {
             isExceeded = true;
             return false;
         }
@@ -130,19 +131,19 @@ public final class LoadLimit {
     /// More data than a master with this limit accepts must stay below the ceiling, because the JVM may still grow.
     /// Swapped data counts, too.
     private long allowedExcessBytes() {
-        return usage.bytes() > ALWAYS_ACCEPTED_BYTES
+        return usage.usedBytes() > ALWAYS_ACCEPTED_BYTES
                 ? -Swap.PROCESS.swapGrowthSinceLoadBytes()
                 : REPLICA_EXCESS_BYTES_MAX;
     }
 
-    void refuseIfReplicating() {
+    void refuseIfApplyingMasterData() {
         if (isReplicating) {
             throw replicationFailure();
         }
     }
 
     /// Stops the replication if clients have left less than this much of the heap, which is always limited.
-    void requireReplicaHeap(long bytes) {
+    void requireHeapForMasterCommand(long bytes) {
         if (isReplicating && !heapHasRoom(bytes)) {
             throw replicationFailure();
         }
@@ -161,7 +162,7 @@ public final class LoadLimit {
     /// Stops a load or the replication if this many more bytes do not fit. From any thread, while the data is
     /// consistent.
     public void requireRoom(long bytes) {
-        if (!tryReplicaRoom(bytes)) {
+        if (!tryMakeRoomForMasterData(bytes)) {
             throw new ReplicaFullException();
         }
         if (!isLoading || MemoryCeiling.LIMIT_BYTES == 0 || isAlwaysAccepted(bytes)) {
@@ -178,11 +179,11 @@ public final class LoadLimit {
 
     /// The swap files count, because even little data can fill them with its gaps.
     private boolean isAlwaysAccepted(long moreBytes) {
-        return Math.max(usage.bytes(), Swap.PROCESS.swappedBytes()) + moreBytes <= uncheckedDataBytesMax;
+        return Math.max(usage.usedBytes(), Swap.PROCESS.swappedBytes()) + moreBytes <= alwaysAcceptedBytes;
     }
 
     /// Like [#requireRoom(long)], for buffers, of which only the large ones can be swapped.
-    void requireUnswappedRoom(long bytes) {
+    void requireRoomForBuffers(long bytes) {
         requireRoom(bytes);
         if (isLoading && MemoryCeiling.isAboveLimitWith(bytes)) {
             throw loadFailure();
@@ -191,6 +192,6 @@ public final class LoadLimit {
 
     private LoadTooLargeException loadFailure() {
         isExceeded = true;
-        return new LoadTooLargeException(usage.bytes());
+        return new LoadTooLargeException(usage.usedBytes());
     }
 }

@@ -40,7 +40,7 @@ final class MemberRecord {
     }
 
     /// Writes everything but the word and the value.
-    static void write(long record, int parts, Slice name, int valueLength) {
+    static void writeHeaderAndName(long record, int parts, Slice name, int valueLength) {
         int nameLength = name.length();
         int namePower = lengthWidthLog2(nameLength);
         boolean hasValue = (parts & HAS_VALUE) != 0;
@@ -91,7 +91,7 @@ final class MemberRecord {
         return view.point(valueAddress(record), valueLength(record));
     }
 
-    static boolean hasName(long record, long address, int length) {
+    static boolean nameEquals(long record, long address, int length) {
         return nameLength(record) == length && Memory.equal(nameAddress(record), address, length);
     }
 

@@ -28,13 +28,13 @@ final class MemberTable {
 
     /// Even a new table has an empty segment for each leading bit that all its hashes share. They do so if members
     /// are removed in the order of a scan.
-    private static final int SPARE_SEGMENTS_MAX = 32;
+    private static final int EMPTY_SEGMENTS_ALLOWED = 32;
 
     private final SlabCache cache;
     private final SegmentedHashTable segments;
     private final SegmentScan segmentScan = new SegmentScan();
     private final SplittableRandom random = new SplittableRandom();
-    private long header;
+    private long headerAddress;
 
     // The result of the last search.
     private long foundSegment;
@@ -61,12 +61,12 @@ final class MemberTable {
     }
 
     MemberTable open(long header) {
-        this.header = header;
+        this.headerAddress = header;
         return this;
     }
 
     int count() {
-        return count(header);
+        return count(headerAddress);
     }
 
     static int count(long header) {
@@ -81,7 +81,7 @@ final class MemberTable {
     /// The member's record, or 0.
     long find(Slice name) {
         long hash = name.hash();
-        long word = SegmentedHashTable.segmentAt(root(header), hash);
+        long word = SegmentedHashTable.segmentAt(root(headerAddress), hash);
         foundSegment = word;
         if (word == 0) {
             return 0;
@@ -89,7 +89,7 @@ final class MemberTable {
         int buckets = Segment.bucketCount(word);
         long tag = Segment.tagOfHash(word, hash);
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(buckets);
+        long end = first + Segment.totalBucketBytes(buckets);
         long bucket = first + (long) Segment.homeBucket(tag, buckets) * Segment.BUCKET_BYTES;
         for (int left = buckets; left > 0; left--) {
             for (int i = 0; i < Segment.BUCKET_BYTES; i += 8) {
@@ -97,7 +97,7 @@ final class MemberTable {
                 long record = Segment.record(entry);
                 if (Segment.tagOfEntry(entry) == tag
                         && record != 0
-                        && MemberRecord.hasName(record, name.address(), name.length())) {
+                        && MemberRecord.nameEquals(record, name.address(), name.length())) {
                     foundCellAddress = bucket + i;
                     return record;
                 }
@@ -118,17 +118,17 @@ final class MemberTable {
     /// @param parts the optional parts that the record has (word, value), see [MemberRecord]
     long add(Slice name, int parts, int valueLength) {
         long record = cache.allocate(MemberRecord.bytes(parts, name.length(), valueLength));
-        MemberRecord.write(record, parts, name, valueLength);
+        MemberRecord.writeHeaderAndName(record, parts, name, valueLength);
         insert(name, record);
         return record;
     }
 
     private void insert(Slice name, long record) {
-        foundSegment = segments.segmentWithRoom(root(header), name.hash(), 0);
-        Memory.putLong(header, segments.root());
+        foundSegment = segments.segmentWithRoom(root(headerAddress), name.hash(), 0);
+        Memory.putLong(headerAddress, segments.root());
         Segment.insert(foundSegment, Segment.tagOfHash(foundSegment, name.hash()), record);
         Segment.setCount(foundSegment, Segment.count(foundSegment) + 1);
-        Memory.putInt(header + COUNT_OFFSET, count() + 1);
+        Memory.putInt(headerAddress + COUNT_OFFSET, count() + 1);
     }
 
     /// Replaces the found record by one with other parts and another length of the value. The caller must write the
@@ -141,7 +141,7 @@ final class MemberTable {
             written = cache.allocate(bytes);
             Segment.setEntryRecord(foundCellAddress, written);
         }
-        MemberRecord.write(written, parts, name, valueLength);
+        MemberRecord.writeHeaderAndName(written, parts, name, valueLength);
         if (written != record) {
             cache.free(record, before);
         }
@@ -152,7 +152,7 @@ final class MemberTable {
     long replaceKeepingValue(long record, Slice name, int parts) {
         int valueLength = MemberRecord.valueLength(record);
         long written = cache.allocate(MemberRecord.bytes(parts, name.length(), valueLength));
-        MemberRecord.write(written, parts, name, valueLength);
+        MemberRecord.writeHeaderAndName(written, parts, name, valueLength);
         Memory.copy(MemberRecord.valueAddress(record), MemberRecord.valueAddress(written), valueLength);
         Segment.setEntryRecord(foundCellAddress, written);
         cache.free(record, MemberRecord.bytes(record));
@@ -165,26 +165,26 @@ final class MemberTable {
         if (atMs < Segment.earliest(foundSegment)) {
             Segment.setEarliestExpiryMs(foundSegment, atMs);
         }
-        if (atMs < FieldTimes.earliest(header)) {
-            FieldTimes.setEarliestExpiryMs(header, atMs);
+        if (atMs < FieldTimes.earliest(headerAddress)) {
+            FieldTimes.setEarliestExpiryMs(headerAddress, atMs);
         }
     }
 
     /// Removes the found member, which has an expiry time.
-    void removeWithExpiry() {
-        removeExpired();
+    void removeFoundExpiringMember() {
+        removeFoundExpiredMember();
         compactIfCountIsPowerOfTwo();
     }
 
-    /// Like [#removeWithExpiry()], but each segment keeps its range of hashes. Call [#compactIfSparse()] after the
-    /// last one.
-    void removeExpired() {
+    /// Like [#removeFoundExpiringMember()], but each segment keeps its range of hashes. Call [#compactIfSparse()]
+    /// after the last one.
+    void removeFoundExpiredMember() {
         unlink();
-        FieldTimes.setExpiringFieldCount(header, FieldTimes.expiringFieldCount(header) - 1);
+        FieldTimes.setExpiringFieldCount(headerAddress, FieldTimes.expiringFieldCount(headerAddress) - 1);
     }
 
     /// Removes the found member.
-    void remove() {
+    void removeFoundMember() {
         unlink();
         compactIfCountIsPowerOfTwo();
     }
@@ -198,21 +198,21 @@ final class MemberTable {
     /// Builds the table anew if most of its segments are empty, or if it has a large directory and needs none. Segments
     /// never merge, and the work of commands is estimated from the number of members.
     void compactIfSparse() {
-        long sparse = root(header);
+        long sparse = root(headerAddress);
         if (!Directory.isDirectory(sparse) || count() > 1L << Directory.depth(sparse)) {
             return;
         }
         if (count() > Segment.capacity(Segment.BUCKETS_MAX)
-                && segmentCount(sparse) <= SPARE_SEGMENTS_MAX + count() / 16) {
+                && segmentCount(sparse) <= EMPTY_SEGMENTS_ALLOWED + count() / 16) {
             return;
         }
-        Memory.putLong(header, 0);
-        Memory.putInt(header + COUNT_OFFSET, 0);
+        Memory.putLong(headerAddress, 0);
+        Memory.putInt(headerAddress + COUNT_OFFSET, 0);
         var name = new Slice();
         SegmentedHashTable.forEachRecord(sparse, record -> {
             insert(MemberRecord.name(record, name), record);
-            if (FieldTimes.expiringFieldCount(header) > 0) {
-                Segment.setEarliestExpiryMs(foundSegment, FieldTimes.earliest(header));
+            if (FieldTimes.expiringFieldCount(headerAddress) > 0) {
+                Segment.setEarliestExpiryMs(foundSegment, FieldTimes.earliest(headerAddress));
             }
         });
         SegmentedHashTable.free(cache, sparse);
@@ -228,20 +228,20 @@ final class MemberTable {
         long record = Segment.record(Memory.getLong(foundCellAddress));
         Segment.remove(foundSegment, foundCellAddress);
         Segment.setCount(foundSegment, Segment.count(foundSegment) - 1);
-        Memory.putInt(header + COUNT_OFFSET, count() - 1);
+        Memory.putInt(headerAddress + COUNT_OFFSET, count() - 1);
         cache.free(record, MemberRecord.bytes(record));
         if (count() == 0) {
-            SegmentedHashTable.free(cache, root(header));
-            Memory.putLong(header, 0);
+            SegmentedHashTable.free(cache, root(headerAddress));
+            Memory.putLong(headerAddress, 0);
         } else {
-            foundSegment = segments.shrinkIfSparse(root(header), foundSegment);
-            Memory.putLong(header, segments.root());
+            foundSegment = segments.shrinkIfSparse(root(headerAddress), foundSegment);
+            Memory.putLong(headerAddress, segments.root());
         }
     }
 
     /// A random record; all are about equally likely. There must be one.
     long randomRecord() {
-        long root = root(header);
+        long root = root(headerAddress);
         for (int draw = 0; draw < RANDOM_DRAWS_MAX; draw++) {
             long record = SegmentedHashTable.randomRecord(root, random);
             if (record != 0) {
@@ -270,8 +270,9 @@ final class MemberTable {
     /// 0 means both the start and the end. A member that exists during the whole scan is returned, and only once
     /// unless the table is [compacted][#compactIfSparse()].
     long scan(long cursor, int count, LongPredicate visitor) {
-        segmentScan.begin();
-        return segmentScan.scanBatch(root(header), cursor & ((1L << SegmentScan.POSITION_BITS) - 1), count, visitor);
+        segmentScan.resetVisitedCount();
+        return segmentScan.scanBatch(
+                root(headerAddress), cursor & ((1L << SegmentScan.POSITION_BITS) - 1), count, visitor);
     }
 
     /// Completes a deep copy: after the bytes of a header were copied, duplicates the table and the members that
@@ -301,7 +302,7 @@ final class MemberTable {
                 break;
             }
             long cell = Segment.bucketAddress(segment, 0);
-            long end = cell + Segment.bucketBytes(Segment.bucketCount(segment));
+            long end = cell + Segment.totalBucketBytes(Segment.bucketCount(segment));
             table += end - cell;
             for (; cell < end && sampled < samples; cell += 8) {
                 long record = Segment.record(Memory.getLong(cell));
@@ -312,7 +313,7 @@ final class MemberTable {
             }
             position = Segment.endPosition(segment);
         } while (position != 0);
-        return table + SizeEstimate.of(members, sampled, count(header));
+        return table + SizeEstimate.extrapolateBytes(members, sampled, count(header));
     }
 
     /// Frees a table with all its members.

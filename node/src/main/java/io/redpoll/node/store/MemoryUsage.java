@@ -17,7 +17,7 @@ final class MemoryUsage {
     }
 
     /// See [Keyspace#usedMemory()].
-    long bytes() {
+    long usedBytes() {
         return EMPTY_KEYSPACE_BYTES + Math.max(0, slab.usedBytes());
     }
 

@@ -38,12 +38,12 @@ record ModuleValueType(ModuleType module) implements ValueType {
     }
 
     @Override
-    public void copy(SlabCache cache, int encoding, long value) {
+    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
         Memory.putLong(value, module.copy(cache, Memory.getLong(value)));
     }
 
     @Override
-    public long move(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long value, long position) {
         Memory.putLong(value, module.moveBlocks(mover.blockMover()::moveIfNeeded, Memory.getLong(value)));
         return 0;
     }

@@ -42,14 +42,15 @@ public final class ModuleValues {
 
     /// Creates a key that does not exist, and that then owns the value. Afterwards, [#reportChange] reports the
     /// change.
-    public void create(Slice key, ModuleType type, long root) {
+    public void createKey(Slice key, ModuleType type, long root) {
         var table = access.table();
         table.find(key);
-        long record = table.create(key, Encoding.kind(type.typeCode(), Encoding.MODULE), Long.BYTES, Strings.NO_EXPIRY);
+        long record =
+                table.createRecord(key, Encoding.kind(type.typeCode(), Encoding.MODULE), Long.BYTES, Strings.NO_EXPIRY);
         Memory.putLong(KeyRecord.valueAddress(record), root);
     }
 
-    /// Stores the new root of a value, after [#findForWrite] or [#create].
+    /// Stores the new root of a value, after [#findForWrite] or [#createKey].
     public void setRoot(Slice key, long root) {
         Memory.putLong(KeyRecord.valueAddress(access.table().find(key)), root);
     }

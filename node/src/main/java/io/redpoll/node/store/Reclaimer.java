@@ -26,7 +26,7 @@ final class Reclaimer {
     private static final long POLL_INTERVAL_NS = 200_000;
 
     /// The approximate heap memory of a queued task.
-    private static final int TASK_BYTES = 128;
+    private static final int HEAP_BYTES_PER_TASK = 128;
 
     private static final long QUEUE_BYTES_MAX = Math.min(8 << 20, HeapBudget.COMMANDS.bytesMax() / 16);
 
@@ -88,7 +88,7 @@ final class Reclaimer {
     void freeTablesInBackground(long[] tableRoots, long keys, long bytes) {
         long bytesOfSlot = bytes / tableRoots.length;
         pendingBytes.addAndGet(bytesOfSlot * tableRoots.length);
-        submitOrRunInline(keys, TASK_BYTES + (long) Long.BYTES * tableRoots.length, cache -> {
+        submitOrRunInline(keys, HEAP_BYTES_PER_TASK + (long) Long.BYTES * tableRoots.length, cache -> {
             for (long word : tableRoots) {
                 freeSlot(cache, word);
                 pendingBytes.addAndGet(-bytesOfSlot);
@@ -126,9 +126,9 @@ final class Reclaimer {
     private void freeValueInBackground(SlabCache callerCache, int kind, long value, int valueLength) {
         long copy = callerCache.allocate(valueLength);
         Memory.copy(value, copy, valueLength);
-        long bytes = ExternalValues.bytes(kind, copy, SIZE_SAMPLE_COUNT);
+        long bytes = ExternalValues.externalBytes(kind, copy, SIZE_SAMPLE_COUNT);
         pendingBytes.addAndGet(bytes);
-        submitOrRunInline(1, TASK_BYTES, workerCache -> {
+        submitOrRunInline(1, HEAP_BYTES_PER_TASK, workerCache -> {
             ExternalValues.free(workerCache, kind, copy);
             workerCache.free(copy, valueLength);
             pendingBytes.addAndGet(-bytes);

@@ -16,7 +16,7 @@ import io.redpoll.platform.process.MemoryCeiling;
 /// Used by one thread at a time. A thread that works on a slot holds the slot's lock, unless a method needs none.
 public abstract class RecordAccess {
     /// The work that a read may spend on copying an expired value to a snapshot. It may have thousands of keys.
-    private static final long READ_COPY_STEPS_MAX = 100;
+    private static final long SNAPSHOT_WORK_PER_READ_MAX = 100;
 
     private static final int UNCHECKED_NAME_BYTES_MAX = 1 << 20;
 
@@ -38,9 +38,9 @@ public abstract class RecordAccess {
     private long nowMs;
     private int usageMark;
     private boolean isLfuPolicy;
-    private EncodingConfig encodings;
+    private EncodingConfig encodingLimits;
     private int changeCount;
-    private long earlierChangeCount;
+    private long changesOfEarlierCommands;
     private int hits;
     private int misses;
 
@@ -49,7 +49,7 @@ public abstract class RecordAccess {
         this.config = config;
         this.clock = clock;
         this.cache = cache;
-        this.encodings = config.encodings();
+        this.encodingLimits = config.encodings();
         this.table = new KeyTable(this, databases, reclaimer, cache);
     }
 
@@ -57,29 +57,30 @@ public abstract class RecordAccess {
     /// Needs no lock.
     ///
     /// @param nowMs a time, or [Access#BEFORE_ANY_EXPIRY]
-    public void begin(int database, long nowMs) {
-        earlierChangeCount += changeCount;
+    public void beginCommand(int database, long nowMs) {
+        changesOfEarlierCommands += changeCount;
         changeCount = 0;
         hits = 0;
         misses = 0;
         isReplacingKey = false;
         isImporting = false;
         if (database != table.database().number) {
-            table.selectDatabase(databases.get(database));
+            table.selectDatabase(databases.getOrCreate(database));
         }
-        encodings = config.encodings();
+        encodingLimits = config.encodings();
         boolean policyCounts = config.policy().tracksFrequency();
         if (nowMs != this.nowMs || nowMs == ExpiryTime.BEFORE_ANY_EXPIRY || policyCounts != isLfuPolicy) {
             this.nowMs = nowMs;
             long time = nowMs == ExpiryTime.BEFORE_ANY_EXPIRY ? clock.nowMs() : nowMs;
             isLfuPolicy = policyCounts;
-            usageMark = isLfuPolicy ? Frequency.initialMark(time) : KeyRecord.usageMarkAt(time);
+            usageMark = isLfuPolicy ? Frequency.initialLfuValue(time) : KeyRecord.usageMarkAt(time);
         }
     }
 
-    /// Like [#begin(int, long)], for a client that imports data. No key has expired for it, but it is no replay.
+    /// Like [#beginCommand(int, long)], for a client that imports data. No key has expired for it, but it is no
+    /// replay.
     public void beginImportCommand(int database) {
-        begin(database, ExpiryTime.BEFORE_ANY_EXPIRY);
+        beginCommand(database, ExpiryTime.BEFORE_ANY_EXPIRY);
         isImporting = true;
     }
 
@@ -89,13 +90,13 @@ public abstract class RecordAccess {
     }
 
     /// The limits when the command began. Values are sized by them, so CONFIG SET must not change them half-way.
-    EncodingConfig encodings() {
-        return encodings;
+    EncodingConfig encodingLimits() {
+        return encodingLimits;
     }
 
     /// Switches to another database, without resetting the count of changes.
     void selectDatabase(int database) {
-        table.selectDatabase(databases.get(database));
+        table.selectDatabase(databases.getOrCreate(database));
     }
 
     /// Whether `maxmemory` allows a value of this size.
@@ -119,13 +120,13 @@ public abstract class RecordAccess {
 
     /// How many changes the command has made; 0 means that there is nothing to journal. Expired and evicted keys do not
     /// count.
-    public int changes() {
+    public int changeCount() {
         return changeCount;
     }
 
     /// All changes since this object was created. From any thread; may be slightly out of date.
-    long totalChanges() {
-        return earlierChangeCount + changeCount;
+    long totalChangeCount() {
+        return changesOfEarlierCommands + changeCount;
     }
 
     /// How many of the command's reads found a key.
@@ -193,7 +194,7 @@ public abstract class RecordAccess {
     /// A record's usage mark after one more use: the current time or, with an LFU policy, the updated counter.
     int usageMarkAfterUse(long record) {
         return isLfuPolicy
-                ? Frequency.markAfterUse(
+                ? Frequency.lfuValueAfterAccess(
                         KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes(), config.lfuLogFactor())
                 : usageMark;
     }
@@ -203,7 +204,7 @@ public abstract class RecordAccess {
     }
 
     /// How often a record is used, from 0 to 255. Valid only with an LFU policy.
-    int frequency(long record) {
+    int lfuCounter(long record) {
         return Frequency.decayedCount(KeyRecord.usageMark(record), usageMark, config.lfuDecayMinutes());
     }
 
@@ -229,7 +230,7 @@ public abstract class RecordAccess {
             return false;
         }
         boolean mayRemove = isReadCommand
-                ? mayReadChangeData() && table.snapshotCopySteps() <= READ_COPY_STEPS_MAX
+                ? mayReadChangeData() && table.estimateSnapshotWork() <= SNAPSHOT_WORK_PER_READ_MAX
                 : readsRemoveExpiredKeys;
         if (mayRemove && hasRoomToRemove(record)) {
             reportAndRemove(record, Removal.EXPIRED);
@@ -293,7 +294,7 @@ public abstract class RecordAccess {
     long findForWrite(Slice key, int type) {
         long record = requireType(findForWrite(key), type);
         if (record != 0) {
-            table.snapshotBeforeChange();
+            table.copyToSnapshotBeforeChange();
         }
         return record;
     }
@@ -318,13 +319,13 @@ public abstract class RecordAccess {
 
     /// Reports the removal of the found record, then removes it.
     void reportAndRemove(long record, Removal reason) {
-        earlierChangeCount++;
+        changesOfEarlierCommands++;
         listener.beforeRemoval(table.database().number, KeyRecord.key(record, removedKey), reason);
-        table.remove();
+        table.removeFoundRecord();
     }
 
     /// See [KeyChangeListener#isBehind()].
-    boolean isListenerBehind() {
+    boolean needsBackPressure() {
         return listener.isBehind();
     }
 
@@ -339,13 +340,13 @@ public abstract class RecordAccess {
     }
 
     /// Notifies the listener that a string is about to be copied, which may be slow. Call it before anything changes.
-    void beforeCopy(long record) {
+    void beforeStringCopy(long record) {
         if (KeyRecord.isString(record)) {
             listener.beforeCopy(KeyRecord.valueLength(record));
         }
     }
 
-    /// Like [#beforeCopy(long)], for a new string or tree of this size.
+    /// Like [#beforeStringCopy(long)], for a new string or tree of this size.
     void beforeAllocation(long bytes) {
         listener.beforeCopy(bytes);
     }
@@ -414,7 +415,7 @@ public abstract class RecordAccess {
     }
 
     /// Reports that the found record will get another value. Called by the method that changes the value. For a new
-    /// key, [KeyTable#create] reports [Event#NEW].
+    /// key, [KeyTable#createRecord] reports [Event#NEW].
     void reportOverwrite(Slice key, long record, int type) {
         if (reportsChanges) {
             reportEvent(key, Event.OVERWRITTEN);

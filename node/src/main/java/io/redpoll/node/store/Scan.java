@@ -13,7 +13,7 @@ final class Scan {
     private static final int SLOT_BITS = 14;
 
     private static final int RANDOM_ATTEMPTS = 128;
-    private static final int SKIPPED_EXPIRED_ON_LOOP_MAX = 10_000;
+    private static final int EVENT_LOOP_EXPIRED_SKIPS_MAX = 10_000;
     private static final long LOCK_WAIT_NS = 200_000;
 
     private final RecordAccess access;
@@ -24,7 +24,7 @@ final class Scan {
     private final Slice key = new Slice();
 
     /// The expired keys that this call has skipped. A replica keeps them until its master deletes them.
-    private long expiredCount;
+    private long skippedExpiredKeyCount;
 
     Scan(RecordAccess access, SlotLocks locks) {
         this.access = access;
@@ -37,14 +37,14 @@ final class Scan {
         int slot = (int) cursor & (HashSlot.COUNT - 1);
         long position = cursor >>> SLOT_BITS;
         var counts = table.database().keyCounts;
-        begin();
+        resetCounts();
         while (slot < HashSlot.COUNT) {
             if (counts.get(slot) != 0) {
-                lock(slot);
+                lockSlot(slot);
                 try {
                     position = scanSlot(slot, position, count, visitor);
                 } finally {
-                    unlock(slot);
+                    unlockSlot(slot);
                 }
                 if (position != 0) {
                     return (position << SLOT_BITS) | slot;
@@ -62,7 +62,7 @@ final class Scan {
     /// See [Keys#scanFrom(int, long, int, IntPredicate, Visitor)].
     long scanFrom(int firstSlot, long position, int count, IntPredicate mayContinue, Visitor visitor) {
         var counts = table.database().keyCounts;
-        begin();
+        resetCounts();
         long next = scanSlot(firstSlot, position, count, visitor);
         int slot = firstSlot;
         while (next == 0 && ++slot < HashSlot.COUNT && segmentScan.visitedCount() < count && mayContinue.test(slot)) {
@@ -83,19 +83,19 @@ final class Scan {
         return slot == HashSlot.COUNT ? -1 : (next << SLOT_BITS) | slot;
     }
 
-    private void begin() {
-        segmentScan.begin();
-        expiredCount = 0;
+    private void resetCounts() {
+        segmentScan.resetVisitedCount();
+        skippedExpiredKeyCount = 0;
     }
 
     /// Takes the lock, unless the caller holds them all.
-    private void lock(int slot) {
+    private void lockSlot(int slot) {
         while (!access.holdsAllLocks() && !locks.tryLock(slot, LOCK_WAIT_NS)) {
             access.onAwaitingLock(slot);
         }
     }
 
-    private void unlock(int slot) {
+    private void unlockSlot(int slot) {
         if (!access.holdsAllLocks()) {
             locks.unlock(slot);
         }
@@ -106,7 +106,7 @@ final class Scan {
     private long scanSlot(int slot, long position, int count, Visitor visitor) {
         return segmentScan.scanBatch(table.database().tableRoots.get(slot), position, count, record -> {
             if (KeyRecord.isExpired(record, access.nowMs())) {
-                if (++expiredCount == SKIPPED_EXPIRED_ON_LOOP_MAX) {
+                if (++skippedExpiredKeyCount == EVENT_LOOP_EXPIRED_SKIPS_MAX) {
                     access.beforeSlowExpiryWork();
                 }
                 return false;
@@ -118,7 +118,7 @@ final class Scan {
 
     /// See [Keys#visitKeysInSlot(int, int, Visitor)].
     int visitKeysInSlot(int slot, int max, Visitor visitor) {
-        begin();
+        resetCounts();
         scanSlot(slot, 0, max, (key, type) -> {
             if (segmentScan.visitedCount() < max) {
                 visitor.visit(key, type);
@@ -134,13 +134,13 @@ final class Scan {
             if (slot < 0) {
                 return false;
             }
-            lock(slot);
+            lockSlot(slot);
             try {
                 if (visitRandomKeyInSlot(slot, visitor)) {
                     return true;
                 }
             } finally {
-                unlock(slot);
+                unlockSlot(slot);
             }
         }
         // Random picks failed because nearly all keys have expired, so use the first key that a scan finds.
@@ -162,7 +162,7 @@ final class Scan {
     /// A random slot, chosen with a probability proportional to its number of keys; -1 if there are no keys.
     private int randomSlot() {
         var counts = table.database().keyCounts;
-        long size = table.database().size();
+        long size = table.database().keyCount();
         if (size == 0) {
             return -1;
         }

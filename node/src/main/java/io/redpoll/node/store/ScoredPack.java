@@ -15,11 +15,11 @@ import org.jspecify.annotations.Nullable;
 /// Used by one thread. An *entry* is the listpack's entry with the member's name.
 final class ScoredPack {
     private final ListpackText nameDecoder = new ListpackText();
-    private final MemorySegment digits = Arena.ofAuto().allocate(Doubles.WRITTEN_BYTES_MAX);
+    private final MemorySegment scoreDigitsBuffer = Arena.ofAuto().allocate(Doubles.WRITTEN_BYTES_MAX);
     private final Slice formattedScore = new Slice();
     private final Slice storedScoreText = new Slice();
 
-    /// The number of members before the result of [#firstAfter].
+    /// The number of members before the result of [#firstEntryAfter].
     private int foundRank;
 
     static int count(long pack) {
@@ -63,7 +63,7 @@ final class ScoredPack {
 
     /// The member's bytes, valid until the next call.
     Slice name(long entry) {
-        return nameDecoder.of(entry);
+        return nameDecoder.ofEntry(entry);
     }
 
     /// Number of members before an entry.
@@ -80,7 +80,7 @@ final class ScoredPack {
         if (!orEqual && score == Double.NEGATIVE_INFINITY) {
             return 0;
         }
-        firstAfter(pack, null, orEqual ? score : Math.nextDown(score));
+        firstEntryAfter(pack, null, orEqual ? score : Math.nextDown(score));
         return foundRank;
     }
 
@@ -98,7 +98,7 @@ final class ScoredPack {
     }
 
     private int compare(long entry, Slice name) {
-        var other = nameDecoder.of(entry);
+        var other = nameDecoder.ofEntry(entry);
         return Memory.compare(other.address(), other.length(), name.address(), name.length());
     }
 
@@ -106,15 +106,15 @@ final class ScoredPack {
     /// timestamps add their members.
     long insertionOffset(long pack, Slice name, double score) {
         if (Listpack.isEmpty(pack) || !isAfter(Listpack.previous(pack, Listpack.last(pack)), name, score)) {
-            return Listpack.end(pack) - pack;
+            return Listpack.entriesEndAddress(pack) - pack;
         }
-        return firstAfter(pack, name, score) - pack;
+        return firstEntryAfter(pack, name, score) - pack;
     }
 
     /// The first entry after a member, or 0. A jump search, because parsing a score takes longer than skipping it.
     ///
     /// @param name null for the last of all names
-    private long firstAfter(long pack, @Nullable Slice name, double score) {
+    private long firstEntryAfter(long pack, @Nullable Slice name, double score) {
         int count = count(pack);
         int step = (int) Math.sqrt(count);
         long entry = Listpack.first(pack);
@@ -143,15 +143,17 @@ final class ScoredPack {
 
     /// Size of a member and its score in bytes.
     int memberBytes(Slice name, double score) {
-        return Listpack.entryBytes(name)
-                + (isWhole(score) ? Listpack.entryBytes((long) score) : Listpack.entryBytes(formatScore(score)));
+        return Listpack.entryBytesFor(name)
+                + (isStoredAsInteger(score)
+                        ? Listpack.entryBytesFor((long) score)
+                        : Listpack.entryBytesFor(formatScore(score)));
     }
 
     /// Inserts a member at its [#insertionOffset(long, Slice, double)]. The pack must have enough free bytes.
     void insert(long pack, long offset, Slice name, double score) {
         Listpack.insert(pack, pack + offset, name);
-        long behind = pack + offset + Listpack.entryBytes(name);
-        if (isWhole(score)) {
+        long behind = pack + offset + Listpack.entryBytesFor(name);
+        if (isStoredAsInteger(score)) {
             Listpack.insert(pack, behind, (long) score);
         } else {
             Listpack.insert(pack, behind, formatScore(score));
@@ -160,11 +162,11 @@ final class ScoredPack {
 
     /// Whether a score is stored as an integer: it must be a whole number (including −0) whose magnitude is below 2⁶².
     /// As in Redis (util.c, double2ll).
-    private static boolean isWhole(double score) {
+    private static boolean isStoredAsInteger(double score) {
         return score == (long) score && Math.abs(score) < 0x1p62;
     }
 
     private Slice formatScore(double score) {
-        return formattedScore.point(digits.address(), Doubles.write(digits.address(), score));
+        return formattedScore.point(scoreDigitsBuffer.address(), Doubles.write(scoreDigitsBuffer.address(), score));
     }
 }

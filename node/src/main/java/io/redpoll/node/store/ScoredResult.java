@@ -7,11 +7,11 @@ import io.redpoll.platform.bytes.Slice;
 
 /// A temporary sorted set that a command builds, in order to store it at a key or to reply with it.
 ///
-/// Call [#begin()], add members in any order, call [#sort()], then either [#store(Slice, Event)] or iterate. Always
-/// call [#close()]. Used by one thread.
+/// Call [#startEmpty()], add members in any order, call [#sort()], then either [#storeAt(Slice, Event)] or iterate.
+/// Always call [#close()]. Used by one thread.
 public final class ScoredResult implements AutoCloseable {
     /// About what [#sort()] allocates.
-    private static final long SORTED_BYTES_PER_MEMBER = 32;
+    private static final long SORT_BYTES_PER_MEMBER = 32;
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -19,8 +19,8 @@ public final class ScoredResult implements AutoCloseable {
     private final ScoredTable members;
     private final ScoredPack pack = new ScoredPack();
     private final TreeCursor cursor = new TreeCursor();
-    private final Slice view = new Slice();
-    private long header;
+    private final Slice memberView = new Slice();
+    private long headerAddress;
     private boolean hasIterationBegun;
 
     ScoredResult(RecordAccess access, SegmentedHashTable segments) {
@@ -30,18 +30,18 @@ public final class ScoredResult implements AutoCloseable {
         this.members = new ScoredTable(cache, segments);
     }
 
-    public ScoredResult begin() {
-        header = cache.allocate(ScoredTable.HEADER_BYTES);
-        members.create(header);
+    public ScoredResult startEmpty() {
+        headerAddress = cache.allocate(ScoredTable.HEADER_BYTES);
+        members.create(headerAddress);
         return this;
     }
 
     @Override
     public void close() {
-        if (header != 0) {
-            ScoredTable.free(cache, header);
-            cache.free(header, ScoredTable.HEADER_BYTES);
-            header = 0;
+        if (headerAddress != 0) {
+            ScoredTable.free(cache, headerAddress);
+            cache.free(headerAddress, ScoredTable.HEADER_BYTES);
+            headerAddress = 0;
         }
     }
 
@@ -56,7 +56,7 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Sets the score of a member, which is added if it is new.
     public void put(Slice name, double score) {
-        access.beforeResultGrows(name.length(), SORTED_BYTES_PER_MEMBER * count());
+        access.beforeResultGrows(name.length(), SORT_BYTES_PER_MEMBER * count());
         members.putUnsorted(name, score);
     }
 
@@ -67,7 +67,7 @@ public final class ScoredResult implements AutoCloseable {
 
     /// Sorts the members; no more can be added afterwards.
     public void sort() {
-        access.beforeAllocation(SORTED_BYTES_PER_MEMBER * count());
+        access.beforeAllocation(SORT_BYTES_PER_MEMBER * count());
         members.buildTree();
         hasIterationBegun = false;
     }
@@ -81,7 +81,7 @@ public final class ScoredResult implements AutoCloseable {
 
     /// The current member, valid until the next step.
     public Slice member() {
-        return MemberRecord.name(cursor.item(), view);
+        return MemberRecord.name(cursor.item(), memberView);
     }
 
     public double score() {
@@ -91,12 +91,12 @@ public final class ScoredResult implements AutoCloseable {
     /// Stores the result at a key replacing any value there, without an expiry time; an empty one deletes the key.
     ///
     /// @return how many members were stored
-    public int store(Slice key, Event event) {
+    public int storeAt(Slice key, Event event) {
         int count = count();
         long record = access.findForWrite(key);
         if (count == 0) {
             if (record != 0) {
-                table.remove();
+                table.removeFoundRecord();
                 access.reportChange(key, Event.DEL);
             }
             return 0;
@@ -106,17 +106,17 @@ public final class ScoredResult implements AutoCloseable {
         }
         long bytes = Listpack.EMPTY_BYTES;
         long longest = 0;
-        if (SortedSets.fitsListpack(access.encodings(), count, 0)) {
+        if (SortedSets.fitsListpack(access.encodingLimits(), count, 0)) {
             for (boolean hasMember = members.seekToRank(0, cursor); hasMember; hasMember = cursor.next()) {
                 bytes += pack.memberBytes(member(), score());
-                longest = Math.max(longest, view.length());
+                longest = Math.max(longest, memberView.length());
             }
         }
-        if (SortedSets.fitsListpack(access.encodings(), count, longest) && bytes <= Listpack.BYTES_MAX) {
+        if (SortedSets.fitsListpack(access.encodingLimits(), count, longest) && bytes <= Listpack.BYTES_MAX) {
             storePacked(writeRecord(record, key, SortedSets.PACKED_KIND, (int) bytes));
         } else {
             members.moveTo(writeRecord(record, key, SortedSets.SKIPLIST_KIND, ScoredTable.HEADER_BYTES));
-            members.create(header);
+            members.create(headerAddress);
         }
         access.reportChange(key, event);
         return count;
@@ -125,15 +125,15 @@ public final class ScoredResult implements AutoCloseable {
     /// Stores a value in the key's record, which is created or replaced; returns the address of the value.
     private long writeRecord(long record, Slice key, int kind, int bytes) {
         long placed = record == 0
-                ? table.create(key, kind, bytes, Strings.NO_EXPIRY)
-                : table.replace(record, key, kind, bytes, Strings.NO_EXPIRY);
+                ? table.createRecord(key, kind, bytes, Strings.NO_EXPIRY)
+                : table.replaceRecord(record, key, kind, bytes, Strings.NO_EXPIRY);
         return KeyRecord.valueAddress(placed);
     }
 
     private void storePacked(long value) {
         Listpack.create(value);
         for (boolean hasMember = members.seekToRank(0, cursor); hasMember; hasMember = cursor.next()) {
-            pack.insert(value, Listpack.end(value) - value, member(), score());
+            pack.insert(value, Listpack.entriesEndAddress(value) - value, member(), score());
         }
     }
 }

@@ -11,16 +11,16 @@ import java.util.function.LongConsumer;
 ///
 /// Valid while the locks of all their slots are held and nothing is changed.
 public final class ScoredSources {
-    private static final double SCORE_IN_SET = 1;
+    private static final double PLAIN_SET_MEMBER_SCORE = 1;
 
     /// Arrays for more sources than this are not kept for the next command.
     static final int REUSED_ARRAY_LENGTH_MAX = 4096;
 
     /// Up to this many sources, a difference looks each member up in all of them, and needs no memory.
-    private static final int FEW_SOURCES_MAX = 16;
+    private static final int DIRECT_LOOKUP_SOURCES_MAX = 16;
 
     /// Adding a member to a set costs about as much as this many lookups.
-    private static final int LOOKUPS_PER_ADDITION = 8;
+    private static final int ADD_COST_IN_LOOKUPS = 8;
 
     private final RecordAccess access;
     private final MemberTable members;
@@ -41,7 +41,7 @@ public final class ScoredSources {
         this.excludedMembers = new SetBuilder(access, segments, sets);
     }
 
-    public ScoredSources begin() {
+    public ScoredSources startEmpty() {
         sourceCount = 0;
         if (kinds.length > REUSED_ARRAY_LENGTH_MAX) {
             kinds = new int[8];
@@ -52,10 +52,10 @@ public final class ScoredSources {
 
     /// Adds the set that a key holds.
     ///
-    /// @param storesResult as for [#add]
+    /// @param storesResult as for [#addSource]
     /// @throws WrongTypeException if the key holds another type, even a sorted set
-    public void addSet(Slice key, boolean storesResult) {
-        add(key, storesResult, false);
+    public void addSetSource(Slice key, boolean storesResult) {
+        addSource(key, storesResult, false);
     }
 
     /// Adds the set or sorted set at a key as a source.
@@ -63,11 +63,11 @@ public final class ScoredSources {
     /// @param storesResult whether the command stores its result. If so, an expired key is removed first, so that
     ///     replicas, which do not expire keys themselves, get the same result
     /// @throws WrongTypeException if the key is neither a sorted set nor a set
-    public void add(Slice key, boolean storesResult) {
-        add(key, storesResult, true);
+    public void addSource(Slice key, boolean storesResult) {
+        addSource(key, storesResult, true);
     }
 
-    private void add(Slice key, boolean storesResult, boolean mayBeSorted) {
+    private void addSource(Slice key, boolean storesResult, boolean mayBeSorted) {
         long record = storesResult ? access.findForWrite(key) : access.read(key);
         if (sourceCount == kinds.length) {
             kinds = Arrays.copyOf(kinds, 2 * sourceCount);
@@ -113,11 +113,11 @@ public final class ScoredSources {
 
     /// The current member, valid until the next step.
     public Slice member() {
-        return elements.name();
+        return elements.elementName();
     }
 
     public double score() {
-        return elements.type() == Type.SET ? SCORE_IN_SET : elements.score();
+        return elements.type() == Type.SET ? PLAIN_SET_MEMBER_SCORE : elements.score();
     }
 
     /// Visits the members that only the first source has, in linear time. Afterwards, the sources are not valid.
@@ -125,8 +125,8 @@ public final class ScoredSources {
     /// @param onHashedBytes is told how many bytes will have been hashed after the next step
     /// @param visitor may read the member's [#score()]
     public void visitDifference(LongConsumer onHashedBytes, Consumer<Slice> visitor) {
-        try (var _ = excludedMembers.begin()) {
-            long bytes = sourceCount > FEW_SOURCES_MAX ? excludeSmallSources(onHashedBytes) : 0;
+        try (var _ = excludedMembers.startEmpty()) {
+            long bytes = sourceCount > DIRECT_LOOKUP_SOURCES_MAX ? excludeSmallSources(onHashedBytes) : 0;
             beginIteration(0);
             while (next()) {
                 var member = member();
@@ -142,7 +142,7 @@ public final class ScoredSources {
     /// Replaces the sources that are much smaller than the first by [#excludedMembers]. Returns the bytes of their
     /// members.
     private long excludeSmallSources(LongConsumer onHashedBytes) {
-        int countMax = memberCount(0) / LOOKUPS_PER_ADDITION;
+        int countMax = memberCount(0) / ADD_COST_IN_LOOKUPS;
         long bytes = 0;
         int kept = 1;
         for (int i = 1; i < sourceCount; i++) {
@@ -186,17 +186,20 @@ public final class ScoredSources {
             return Double.NaN;
         }
         boolean isSet = Encoding.typeOfKind(kinds[sourceIndex]) == Type.SET;
-        return switch (Encoding.of(kinds[sourceIndex])) {
+        return switch (Encoding.encodingOfKind(kinds[sourceIndex])) {
             case Encoding.LISTPACK -> {
                 long entry = Listpack.find(Listpack.first(value), name, isSet ? 1 : 2);
-                yield entry == 0 ? Double.NaN : isSet ? SCORE_IN_SET : pack.score(entry);
+                yield entry == 0 ? Double.NaN : isSet ? PLAIN_SET_MEMBER_SCORE : pack.score(entry);
             }
-            case Encoding.INTSET -> name.isLong() && Intset.has(value, name.toLong()) ? SCORE_IN_SET : Double.NaN;
+            case Encoding.INTSET ->
+                name.isLong() && Intset.has(value, name.toLong()) ? PLAIN_SET_MEMBER_SCORE : Double.NaN;
             case Encoding.TABLE, Encoding.SKIPLIST -> {
                 long record = members.open(value).find(name);
-                yield record == 0 ? Double.NaN : isSet ? SCORE_IN_SET : MemberTree.score(record);
+                yield record == 0 ? Double.NaN : isSet ? PLAIN_SET_MEMBER_SCORE : MemberTree.score(record);
             }
-            default -> throw new AssertionError("no members are known of encoding " + Encoding.of(kinds[sourceIndex]));
+            default ->
+                throw new AssertionError(
+                        "no members are known of encoding " + Encoding.encodingOfKind(kinds[sourceIndex]));
         };
     }
 }

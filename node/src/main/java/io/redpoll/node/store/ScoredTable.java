@@ -21,7 +21,7 @@ final class ScoredTable {
     private final MemberTree tree;
     private final TreeCursor cursor = new TreeCursor();
     private final Slice name = new Slice();
-    private long header;
+    private long headerAddress;
 
     ScoredTable(SlabCache cache, SegmentedHashTable segments) {
         table = new MemberTable(cache, segments);
@@ -30,13 +30,13 @@ final class ScoredTable {
 
     /// Creates an empty sorted set at an address with [#HEADER_BYTES] bytes.
     void create(long newHeader) {
-        header = newHeader;
+        headerAddress = newHeader;
         table.create(newHeader);
         setTreeRoot(0);
     }
 
     void open(long newHeader) {
-        header = newHeader;
+        headerAddress = newHeader;
         table.open(newHeader);
     }
 
@@ -46,11 +46,11 @@ final class ScoredTable {
     }
 
     private long treeRoot() {
-        return treeRoot(header);
+        return treeRoot(headerAddress);
     }
 
     private void setTreeRoot(long root) {
-        setTreeRoot(header, root);
+        setTreeRoot(headerAddress, root);
     }
 
     static void setTreeRoot(long header, long root) {
@@ -112,19 +112,19 @@ final class ScoredTable {
     /// Removes a member that [#putUnsorted(Slice, double)] has added, if it exists.
     void removeUnsorted(Slice member) {
         if (table.find(member) != 0) {
-            table.remove();
+            table.removeFoundMember();
         }
     }
 
     /// Moves the sorted set to another header. After that, this one must be [created again][#create(long)].
     void moveTo(long newHeader) {
-        Memory.copy(header, newHeader, HEADER_BYTES);
+        Memory.copy(headerAddress, newHeader, HEADER_BYTES);
     }
 
     /// Adds all members to the tree, after they were added by [#putUnsorted(Slice, double)].
     void buildTree() {
         SegmentedHashTable.forEachRecord(
-                MemberTable.root(header), record -> setTreeRoot(tree.insert(treeRoot(), record)));
+                MemberTable.root(headerAddress), record -> setTreeRoot(tree.insert(treeRoot(), record)));
     }
 
     boolean remove(Slice member) {
@@ -133,7 +133,7 @@ final class ScoredTable {
             return false;
         }
         setTreeRoot(tree.remove(treeRoot(), record));
-        table.remove();
+        table.removeFoundMember();
         return true;
     }
 
@@ -141,7 +141,7 @@ final class ScoredTable {
         tree.seekRank(treeRoot(), rank, cursor);
         for (long i = 0; i < count; i++) {
             table.find(MemberRecord.name(cursor.item(), name));
-            table.remove();
+            table.removeFoundMember();
             cursor.next();
         }
         // Remove by rank, which compares no members: their records have already been freed.

@@ -49,14 +49,14 @@ final class Segment {
     private static final int VOLATILE_FLAG_OFFSET = 4;
     private static final int EARLIEST_EXPIRY_OFFSET = 8;
     private static final int SNAPSHOT_VERSION_OFFSET = 16;
-    private static final int PARTIAL_SNAPSHOT_OFFSET = 24;
+    private static final int PARTIAL_SNAPSHOT_VERSION_OFFSET = 24;
     private static final int HASH_PREFIX_OFFSET = 32;
 
     private Segment() {}
 
     /// Creates an empty segment.
     static long create(SlabCache cache, int buckets, int depth, long prefix, long version) {
-        long bytes = bytes(buckets);
+        long bytes = bytesForBuckets(buckets);
         long address = cache.allocate(bytes);
         Memory.fill(address, bytes, (byte) 0);
         Memory.putLong(address + EARLIEST_EXPIRY_OFFSET, ExpiryTime.NEVER);
@@ -66,13 +66,13 @@ final class Segment {
     }
 
     static void free(SlabCache cache, long segment) {
-        cache.free(address(segment), bytes(bucketCount(segment)));
+        cache.free(address(segment), bytesForBuckets(bucketCount(segment)));
     }
 
     /// Moves the segment if it is in a region that is being emptied, and returns its word.
-    static long move(BlockMover mover, long segment) {
+    static long defrag(BlockMover mover, long segment) {
         long address = address(segment);
-        return (segment & ~ADDRESS_MASK) | mover.moveIfNeeded(address, bytes(bucketCount(segment)));
+        return (segment & ~ADDRESS_MASK) | mover.moveIfNeeded(address, bytesForBuckets(bucketCount(segment)));
     }
 
     static long address(long segment) {
@@ -126,11 +126,11 @@ final class Segment {
     }
 
     static long partialSnapshotVersion(long segment) {
-        return Memory.getLong(address(segment) + PARTIAL_SNAPSHOT_OFFSET);
+        return Memory.getLong(address(segment) + PARTIAL_SNAPSHOT_VERSION_OFFSET);
     }
 
     static void setPartialSnapshotVersion(long segment, long version) {
-        Memory.putLong(address(segment) + PARTIAL_SNAPSHOT_OFFSET, version);
+        Memory.putLong(address(segment) + PARTIAL_SNAPSHOT_VERSION_OFFSET, version);
     }
 
     static long hashPrefix(long segment) {
@@ -141,7 +141,7 @@ final class Segment {
     /// the segment must not change.
     static void forEachRecord(long segment, LongConsumer records) {
         long first = bucketAddress(segment, 0);
-        long end = first + bucketBytes(bucketCount(segment));
+        long end = first + totalBucketBytes(bucketCount(segment));
         for (long at = first; at < end; at += 8) {
             long record = record(Memory.getLong(at));
             if (record != 0) {
@@ -169,7 +169,7 @@ final class Segment {
     /// The least number of buckets for `count` records, rounded up to fill a block of memory.
     static int bucketsFor(int count) {
         int buckets = Math.max(1, (count + RECORDS_PER_BUCKET_MAX - 1) / RECORDS_PER_BUCKET_MAX);
-        long bytes = bytes(buckets);
+        long bytes = bytesForBuckets(buckets);
         long rounded = SizeClass.roundUp(bytes);
         return (int) ((rounded - HEADER_BYTES) / BUCKET_BYTES);
     }
@@ -188,7 +188,7 @@ final class Segment {
         return entry & ADDRESS_MASK;
     }
 
-    static long entry(long tag, long record) {
+    static long encodeEntry(long tag, long record) {
         return (tag << TAG_SHIFT) | record;
     }
 
@@ -207,7 +207,7 @@ final class Segment {
     }
 
     /// Size of all buckets, which are adjacent, in bytes.
-    static long bucketBytes(int buckets) {
+    static long totalBucketBytes(int buckets) {
         return (long) buckets * BUCKET_BYTES;
     }
 
@@ -231,7 +231,7 @@ final class Segment {
             if (!isOverflowed(address)) {
                 for (int i = 0; i < BUCKET_BYTES; i += 8) {
                     if (Memory.getLong(address + i) == 0) {
-                        Memory.putLong(address + i, entry(tag, record));
+                        Memory.putLong(address + i, encodeEntry(tag, record));
                         return;
                     }
                 }
@@ -248,12 +248,12 @@ final class Segment {
         int home = homeBucket(tagOfEntry(Memory.getLong(cell)), buckets);
         clearCell(cell);
         clearOverflowMarks(segment, home, bucket);
-        fill(segment, cell);
+        backfillFreedCell(segment, cell);
     }
 
     /// Fills a freed cell with an entry that had overflowed past its bucket, then fills the cell that this entry
     /// leaves, and so on.
-    private static void fill(long segment, long cell) {
+    private static void backfillFreedCell(long segment, long cell) {
         long hole = cell;
         int bucket = bucketOf(segment, hole);
         while (isOverflowed(bucketAddress(segment, bucket))) {
@@ -315,10 +315,10 @@ final class Segment {
 
     /// The size of a segment in bytes, computed from its word.
     static long blockBytes(long segment) {
-        return SizeClass.roundUp(bytes(bucketCount(segment)));
+        return SizeClass.roundUp(bytesForBuckets(bucketCount(segment)));
     }
 
-    private static long bytes(int buckets) {
+    private static long bytesForBuckets(int buckets) {
         return HEADER_BYTES + (long) buckets * BUCKET_BYTES;
     }
 }

@@ -14,17 +14,17 @@ final class SegmentScan {
 
     private int visitedCount;
 
-    /// Number of records that were returned since [#begin()].
+    /// Number of records that were returned since [#resetVisitedCount()].
     int visitedCount() {
         return visitedCount;
     }
 
-    void begin() {
+    void resetVisitedCount() {
         visitedCount = 0;
     }
 
     /// Passes records to the visitor, starting at a position, until `count` or a few more have been passed since
-    /// [#begin()].
+    /// [#resetVisitedCount()].
     ///
     /// @param position returned by the previous step; 0 at first
     /// @param visitor receives the address of a record; returns false if the record does not count

@@ -64,9 +64,10 @@ final class SegmentedHashTable {
                 return word;
             }
             if (buckets < Segment.BUCKETS_MAX) {
-                return rebuild(word, Math.min(Segment.bucketsFor(count + 1 + (count >>> 3)), Segment.BUCKETS_MAX));
+                return resizeSegment(
+                        word, Math.min(Segment.bucketsFor(count + 1 + (count >>> 3)), Segment.BUCKETS_MAX));
             }
-            split(word);
+            splitSegment(word);
         }
     }
 
@@ -75,15 +76,15 @@ final class SegmentedHashTable {
         this.root = root;
         int count = Segment.count(segment);
         int buckets = Segment.bucketsFor(count + (count >>> 2));
-        return buckets < Segment.bucketCount(segment) >>> 1 ? rebuild(segment, buckets) : segment;
+        return buckets < Segment.bucketCount(segment) >>> 1 ? resizeSegment(segment, buckets) : segment;
     }
 
     /// Copies a segment to one with another number of buckets, and frees the old one.
-    private long rebuild(long word, int buckets) {
+    private long resizeSegment(long word, int buckets) {
         long rebuilt = Segment.create(
                 cache, buckets, Segment.depth(word), Segment.hashPrefix(word), Segment.snapshotVersion(word));
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(Segment.bucketCount(word));
+        long end = first + Segment.totalBucketBytes(Segment.bucketCount(word));
         for (long at = first; at < end; at += 8) {
             long entry = Memory.getLong(at);
             if (Segment.record(entry) != 0) {
@@ -99,7 +100,7 @@ final class SegmentedHashTable {
     }
 
     /// Splits a segment in two, by one more bit of the hash. The directory is created or doubled if needed.
-    private void split(long word) {
+    private void splitSegment(long word) {
         int count = collectEntries(word, entries);
         int depth = Segment.depth(word);
         int high = 0;
@@ -129,7 +130,7 @@ final class SegmentedHashTable {
         Segment.free(cache, word);
 
         if (!Directory.isDirectory(root)) {
-            root = Directory.create(cache, lowWord, highWord);
+            root = Directory.createWithTwoSegments(cache, lowWord, highWord);
             return;
         }
         if (Directory.depth(root) == depth) {
@@ -145,11 +146,11 @@ final class SegmentedHashTable {
     ///
     /// @param position hash position; 0 at first
     /// @return the position to continue with, 0 at the end
-    long move(BlockMover mover, long root, long position, int count, LongConsumer cells) {
-        this.root = position == 0 && Directory.isDirectory(root) ? Directory.move(mover, root) : root;
+    long defrag(BlockMover mover, long root, long position, int count, LongConsumer cells) {
+        this.root = position == 0 && Directory.isDirectory(root) ? Directory.defrag(mover, root) : root;
         long word = segmentAt(this.root, position);
         if (position == Segment.hashPrefix(word)) {
-            word = Segment.move(mover, word);
+            word = Segment.defrag(mover, word);
             installSegment(word);
         }
         long end = mover.checkedCount() + count;
@@ -181,7 +182,7 @@ final class SegmentedHashTable {
     static int collectEntries(long word, long[] entries) {
         int count = 0;
         long first = Segment.bucketAddress(word, 0);
-        long end = first + Segment.bucketBytes(Segment.bucketCount(word));
+        long end = first + Segment.totalBucketBytes(Segment.bucketCount(word));
         for (long at = first; at < end; at += 8) {
             long entry = Memory.getLong(at) & ~Segment.OVERFLOWED_BIT;
             if (Segment.record(entry) != 0) {

@@ -6,12 +6,12 @@ import io.redpoll.platform.bytes.Slice;
 
 /// A temporary set, in which SUNION and similar commands build their result.
 ///
-/// Used by one thread. Call [#begin()] first, and always close it, because its members use off-heap memory.
+/// Used by one thread. Call [#startEmpty()] first, and always close it, because its members use off-heap memory.
 public final class SetBuilder implements AutoCloseable {
     private static final int TABLE_KIND = Encoding.kind(Type.SET, Encoding.TABLE);
 
     /// A larger result is not packed, because no memory is reserved for a second copy.
-    private static final int COPIED_BYTES_MAX = 1 << 20;
+    private static final int PACKABLE_RESULT_BYTES_MAX = 1 << 20;
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -19,7 +19,7 @@ public final class SetBuilder implements AutoCloseable {
     private final MemberTable members;
     private final Sets sets;
     private final ElementIterator elements = new ElementIterator();
-    private long header;
+    private long headerAddress;
     private long memberBytes;
 
     /// @param sets stores a small result
@@ -31,10 +31,10 @@ public final class SetBuilder implements AutoCloseable {
         this.sets = sets;
     }
 
-    public SetBuilder begin() {
+    public SetBuilder startEmpty() {
         memberBytes = 0;
-        header = cache.allocate(MemberTable.HEADER_BYTES);
-        members.create(header);
+        headerAddress = cache.allocate(MemberTable.HEADER_BYTES);
+        members.create(headerAddress);
         return this;
     }
 
@@ -60,8 +60,8 @@ public final class SetBuilder implements AutoCloseable {
     }
 
     public void clear() {
-        MemberTable.free(cache, header);
-        members.create(header);
+        MemberTable.free(cache, headerAddress);
+        members.create(headerAddress);
         memberBytes = 0;
     }
 
@@ -71,14 +71,14 @@ public final class SetBuilder implements AutoCloseable {
 
     /// Iterates over all members, in no order.
     public ElementIterator elements() {
-        return elements.open(TABLE_KIND, header);
+        return elements.open(TABLE_KIND, headerAddress);
     }
 
     /// Frees the memory, unless a key owns it now.
     @Override
     public void close() {
-        MemberTable.free(cache, header);
-        cache.free(header, MemberTable.HEADER_BYTES);
+        MemberTable.free(cache, headerAddress);
+        cache.free(headerAddress, MemberTable.HEADER_BYTES);
     }
 
     /// Stores the set at a key and replaces any value there; an empty set deletes the key.
@@ -93,10 +93,10 @@ public final class SetBuilder implements AutoCloseable {
             access.markNextKeyAsReplacement();
         }
         if (before != 0) {
-            table.remove();
+            table.removeFoundRecord();
         }
         if (count > 0) {
-            store(key);
+            storeMembers(key);
             KeyRecord.setUsageMark(table.find(key), usageMark);
             access.reportChange(key, event);
         } else if (before != 0) {
@@ -105,17 +105,17 @@ public final class SetBuilder implements AutoCloseable {
     }
 
     /// Stores a large set as it is, and a small one member by member, so that it can be packed.
-    private void store(Slice key) {
-        if (sets.needsTable(members.count()) || memberBytes > COPIED_BYTES_MAX) {
+    private void storeMembers(Slice key) {
+        if (sets.needsTable(members.count()) || memberBytes > PACKABLE_RESULT_BYTES_MAX) {
             table.find(key);
-            table.create(key, TABLE_KIND, MemberTable.HEADER_BYTES, Strings.NO_EXPIRY);
-            Memory.copy(header, KeyRecord.valueAddress(table.find(key)), MemberTable.HEADER_BYTES);
-            members.create(header);
+            table.createRecord(key, TABLE_KIND, MemberTable.HEADER_BYTES, Strings.NO_EXPIRY);
+            Memory.copy(headerAddress, KeyRecord.valueAddress(table.find(key)), MemberTable.HEADER_BYTES);
+            members.create(headerAddress);
             return;
         }
         sets.openForWrite(key);
         for (var all = elements(); all.next(); ) {
-            sets.add(all.name());
+            sets.add(all.elementName());
         }
     }
 }

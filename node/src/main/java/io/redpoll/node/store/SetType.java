@@ -41,12 +41,12 @@ final class SetType implements ValueType {
     }
 
     @Override
-    public void copy(SlabCache cache, int encoding, long value) {
+    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
         MemberTable.copy(cache, value);
     }
 
     @Override
-    public long move(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long value, long position) {
         return mover.moveTable(value, position);
     }
 }

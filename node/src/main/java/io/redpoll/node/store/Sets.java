@@ -13,7 +13,7 @@ import java.util.function.LongPredicate;
 
 /// Sets: unordered collections of unique members. One is opened at a time: [#open(Slice)] opens it for reading,
 /// [#openForWrite(Slice)] for changes. The other methods apply to the opened one. SMOVE takes a second view
-/// ([Access#otherSets()]); commands that read several sets side by side use [ScoredSources].
+/// ([Access#secondSetsView()]); commands that read several sets side by side use [ScoredSources].
 ///
 /// A small set of whole numbers, or of short members, is packed in the key's record; a larger one has a table with a
 /// record for each member. Used by one thread, with the slot of the opened key locked. Arguments may point to the
@@ -28,14 +28,14 @@ public final class Sets {
     private final SlabCache cache;
     private final MemberTable members;
     private final SplittableRandom random = new SplittableRandom();
-    private final ListpackText text = new ListpackText();
-    private final ListpackSearch search = new ListpackSearch(1);
+    private final ListpackText memberDecoder = new ListpackText();
+    private final ListpackSearch listpackSearch = new ListpackSearch(1);
     private final Slice member = new Slice();
     private final ElementIterator elements = new ElementIterator();
 
     // The key of the opened set.
-    private Slice key = new Slice();
-    private long record;
+    private Slice currentKey = new Slice();
+    private long currentRecord;
     private int kind;
     private int changeCount;
     private boolean isCleared;
@@ -66,10 +66,10 @@ public final class Sets {
     }
 
     private boolean open(Slice newKey, long found) {
-        key = newKey;
-        search.reset();
+        currentKey = newKey;
+        listpackSearch.reset();
         if (found == 0) {
-            record = 0;
+            currentRecord = 0;
             return false;
         }
         setRecord(found);
@@ -77,7 +77,7 @@ public final class Sets {
     }
 
     private void setRecord(long found) {
-        record = found;
+        currentRecord = found;
         kind = KeyRecord.kind(found);
         if (kind == TABLE_KIND) {
             members.open(KeyRecord.valueAddress(found));
@@ -85,12 +85,12 @@ public final class Sets {
     }
 
     private long valueAddress() {
-        return KeyRecord.valueAddress(record);
+        return KeyRecord.valueAddress(currentRecord);
     }
 
     /// Number of members.
     public int count() {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         if (kind == TABLE_KIND) {
@@ -100,7 +100,7 @@ public final class Sets {
     }
 
     public boolean has(Slice name) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return false;
         }
         if (kind == TABLE_KIND) {
@@ -108,12 +108,12 @@ public final class Sets {
         }
         return kind == INTSET_KIND
                 ? name.isLong() && Intset.has(valueAddress(), name.toLong())
-                : search.find(valueAddress(), name) != 0;
+                : listpackSearch.find(valueAddress(), name) != 0;
     }
 
     /// Iterates over all members, in no order.
     public ElementIterator elements() {
-        return elements.open(KeyRecord.kind(record), valueAddress());
+        return elements.open(KeyRecord.kind(currentRecord), valueAddress());
     }
 
     /// A random member; all are about equally likely. Valid until the next call. The set must have members.
@@ -123,19 +123,19 @@ public final class Sets {
         }
         int index = random.nextInt(count());
         return kind == INTSET_KIND
-                ? text.ofNumber(Intset.at(valueAddress(), index))
-                : text.of(Listpack.seek(valueAddress(), index));
+                ? memberDecoder.ofNumber(Intset.at(valueAddress(), index))
+                : memberDecoder.ofEntry(Listpack.seek(valueAddress(), index));
     }
 
     /// Passes about `count` members to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
     /// 0 means both the start and the end. A packed set is visited completely.
     public long scan(long cursor, int count, Consumer<Slice> visitor) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         if (kind != TABLE_KIND) {
             for (var all = elements(); all.next(); ) {
-                visitor.accept(all.name());
+                visitor.accept(all.elementName());
             }
             return 0;
         }
@@ -148,8 +148,8 @@ public final class Sets {
 
     /// Adds a member to the current set; returns whether it is new.
     public boolean add(Slice name) {
-        if (record == 0) {
-            create(name);
+        if (currentRecord == 0) {
+            createEmptySetFor(name);
         }
         if (has(name)) {
             return false;
@@ -160,15 +160,15 @@ public final class Sets {
         } else if (kind == LISTPACK_KIND && !fitsListpack(name)) {
             convertEncoding(TABLE_KIND);
         }
-        insert(name);
+        insertNewMember(name);
         return true;
     }
 
-    private void create(Slice first) {
-        int newKind = first.isLong() && access.encodings().intsetEntriesMax() > 0 ? INTSET_KIND : LISTPACK_KIND;
+    private void createEmptySetFor(Slice first) {
+        int newKind = first.isLong() && access.encodingLimits().intsetEntriesMax() > 0 ? INTSET_KIND : LISTPACK_KIND;
         int bytes = newKind == INTSET_KIND ? Intset.emptyBytes() : Listpack.EMPTY_BYTES;
-        table.create(key, newKind, bytes, Strings.NO_EXPIRY);
-        setRecord(table.find(key));
+        table.createRecord(currentKey, newKind, bytes, Strings.NO_EXPIRY);
+        setRecord(table.find(currentKey));
         if (kind == INTSET_KIND) {
             Intset.create(valueAddress());
         } else {
@@ -178,20 +178,20 @@ public final class Sets {
 
     /// Whether a set with this many members always needs a table.
     boolean needsTable(int memberCount) {
-        var limits = access.encodings();
+        var limits = access.encodingLimits();
         return memberCount > limits.intsetEntriesMax() && memberCount > limits.setEntriesMax();
     }
 
     private boolean fitsIntset(Slice name) {
         return name.isLong()
-                && count() < access.encodings().intsetEntriesMax()
+                && count() < access.encodingLimits().intsetEntriesMax()
                 && Intset.bytesAfterAdding(valueAddress(), name.toLong()) <= Listpack.BYTES_MAX;
     }
 
     /// Whether the set can be packed with one more member. An intset can become a listpack only if the size limit for
     /// members allows the text of any `long`.
     private boolean fitsListpack(Slice name) {
-        var limits = access.encodings();
+        var limits = access.encodingLimits();
         return count() < limits.setEntriesMax()
                 && name.length() <= limits.setValueBytesMax()
                 && (kind != INTSET_KIND || limits.setValueBytesMax() >= Numbers.LONG_LENGTH_MAX)
@@ -206,37 +206,38 @@ public final class Sets {
     }
 
     /// Adds a member that is not in the set.
-    private void insert(Slice name) {
+    private void insertNewMember(Slice name) {
         if (kind == TABLE_KIND) {
             members.add(name, 0, 0);
         } else if (kind == INTSET_KIND) {
-            resize(Intset.bytesAfterAdding(valueAddress(), name.toLong()));
+            resizeValue(Intset.bytesAfterAdding(valueAddress(), name.toLong()));
             Intset.add(valueAddress(), name.toLong());
         } else {
-            resize(Listpack.bytes(valueAddress()) + Listpack.entryBytes(name));
-            Listpack.insert(valueAddress(), Listpack.end(valueAddress()), name);
-            search.onNameAdded(name);
+            resizeValue(Listpack.bytes(valueAddress()) + Listpack.entryBytesFor(name));
+            Listpack.insert(valueAddress(), Listpack.entriesEndAddress(valueAddress()), name);
+            listpackSearch.onNameAdded(name);
         }
     }
 
-    private void resize(long bytes) {
-        record = table.resize(record, bytes, false);
+    private void resizeValue(long bytes) {
+        currentRecord = table.resizeValue(currentRecord, bytes, false);
     }
 
     private void convertEncoding(int newKind) {
         int before = kind;
-        int bytes = KeyRecord.valueLength(record);
+        int bytes = KeyRecord.valueLength(currentRecord);
         long copy = cache.allocate(bytes);
         Memory.copy(valueAddress(), copy, bytes);
         int newBytes = newKind == TABLE_KIND ? MemberTable.HEADER_BYTES : Listpack.EMPTY_BYTES;
-        setRecord(table.replace(record, key, newKind, newBytes, KeyRecord.expiresAt(record)));
+        setRecord(
+                table.replaceRecord(currentRecord, currentKey, newKind, newBytes, KeyRecord.expiresAt(currentRecord)));
         if (kind == TABLE_KIND) {
             members.create(valueAddress());
         } else {
             Listpack.create(valueAddress());
         }
         for (var all = elements.open(before, copy); all.next(); ) {
-            insert(all.name());
+            insertNewMember(all.elementName());
         }
         cache.free(copy, bytes);
     }
@@ -249,13 +250,13 @@ public final class Sets {
         changeCount++;
         if (kind == TABLE_KIND) {
             // has() has already located the member.
-            members.remove();
+            members.removeFoundMember();
         } else if (kind == INTSET_KIND) {
             Intset.removeAt(valueAddress(), Intset.binarySearch(valueAddress(), name.toLong()));
-            resize(Intset.bytes(valueAddress()));
+            resizeValue(Intset.bytes(valueAddress()));
         } else {
-            Listpack.remove(valueAddress(), search.find(valueAddress(), name), 1);
-            resize(Listpack.bytes(valueAddress()));
+            Listpack.remove(valueAddress(), listpackSearch.find(valueAddress(), name), 1);
+            resizeValue(Listpack.bytes(valueAddress()));
         }
         return true;
     }
@@ -272,12 +273,12 @@ public final class Sets {
         if (changeCount == 0) {
             return;
         }
-        access.reportChange(key, event);
+        access.reportChange(currentKey, event);
         if (isCleared || count() == 0) {
-            table.find(key);
-            table.remove();
-            record = 0;
-            access.reportEvent(key, Event.DEL);
+            table.find(currentKey);
+            table.removeFoundRecord();
+            currentRecord = 0;
+            access.reportEvent(currentKey, Event.DEL);
         }
     }
 }

@@ -27,7 +27,7 @@ public final class SlotLocks {
     private static final int SPINS_BEFORE_SLEEP = 256;
     private static final long SLEEP_NS_MIN = 2_000;
     private static final long SLEEP_NS_MAX = 100_000;
-    private static final int SLEEPS_FOR_OUT_OF_ORDER_WAITERS = 2;
+    private static final int SLEEPS_PER_YIELD_MAX = 2;
     private static final long RELEASE_WAIT_STEP_NS = 10_000_000;
     private static final long OUT_OF_ORDER_STEP_NS = 10_000_000;
 
@@ -39,7 +39,7 @@ public final class SlotLocks {
     private final int[] lockWords;
 
     /// The value that this object writes into a lock's word when it takes the lock.
-    private final int heldState;
+    private final int stateWrittenOnLock;
 
     /// How many threads are waiting in [#tryLockOutOfOrder(int, long)]: they need another lock, but cannot release the
     /// ones that they hold.
@@ -54,9 +54,9 @@ public final class SlotLocks {
         this(new int[count], HELD, new AtomicInteger());
     }
 
-    private SlotLocks(int[] lockWords, int heldState, AtomicInteger outOfOrderWaiters) {
+    private SlotLocks(int[] lockWords, int stateWrittenOnLock, AtomicInteger outOfOrderWaiters) {
         this.lockWords = lockWords;
-        this.heldState = heldState;
+        this.stateWrittenOnLock = stateWrittenOnLock;
         this.outOfOrderWaiters = outOfOrderWaiters;
     }
 
@@ -67,7 +67,7 @@ public final class SlotLocks {
     }
 
     public void lock(int slot) {
-        if (!LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState)) {
+        if (!LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock)) {
             spinAndSleepToLock(slot, Long.MAX_VALUE);
         }
     }
@@ -76,11 +76,11 @@ public final class SlotLocks {
     ///
     /// @return whether the lock was taken
     public boolean tryLock(int slot, long waitNs) {
-        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState) || spinAndSleepToLock(slot, waitNs);
+        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock) || spinAndSleepToLock(slot, waitNs);
     }
 
     public boolean tryLock(int slot) {
-        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState);
+        return LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock);
     }
 
     /// Marks a lock that the caller holds as [held for long][#isHeldForLong(int)].
@@ -109,7 +109,7 @@ public final class SlotLocks {
                 slot++;
                 continue;
             }
-            unlockBelow(slot);
+            unlockSlotsBelow(slot);
             yieldToOutOfOrderWaiters();
             lock(slot);
             unlock(slot);
@@ -168,7 +168,7 @@ public final class SlotLocks {
     }
 
     /// Releases the locks of all slots below this one.
-    public void unlockBelow(int slot) {
+    public void unlockSlotsBelow(int slot) {
         for (int each = slot - 1; each >= 0; each--) {
             unlock(each);
         }
@@ -208,14 +208,14 @@ public final class SlotLocks {
     ///
     /// @return whether none of them is waiting any more
     public boolean yieldToOutOfOrderWaiters() {
-        for (int sleeps = 0; sleeps < SLEEPS_FOR_OUT_OF_ORDER_WAITERS && hasOutOfOrderWaiters(); sleeps++) {
+        for (int sleeps = 0; sleeps < SLEEPS_PER_YIELD_MAX && hasOutOfOrderWaiters(); sleeps++) {
             LockSupport.parkNanos(this, SLEEP_NS_MAX);
         }
         return !hasOutOfOrderWaiters();
     }
 
     public void unlockAll() {
-        unlockBelow(lockWords.length);
+        unlockSlotsBelow(lockWords.length);
     }
 
     /// Whether any thread holds the lock; for assertions.
@@ -233,7 +233,7 @@ public final class SlotLocks {
         long startedNs = 0;
         for (int spins = 0; ; spins++) {
             if ((int) LOCK_WORD.getOpaque(lockWords, slot) == FREE
-                    && LOCK_WORD.compareAndSet(lockWords, slot, FREE, heldState)) {
+                    && LOCK_WORD.compareAndSet(lockWords, slot, FREE, stateWrittenOnLock)) {
                 return true;
             }
             if (spins < SPINS_BEFORE_SLEEP) {

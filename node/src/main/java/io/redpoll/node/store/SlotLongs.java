@@ -34,16 +34,16 @@ final class SlotLongs {
     }
 
     /// If true, all slots have the initial value.
-    boolean isUnused() {
+    boolean hasOnlyInitialValues() {
         return heapValues == null && offHeapPages.isUnused();
     }
 
-    boolean hasPages() {
+    boolean hasOffHeapPages() {
         return !offHeapPages.isUnused();
     }
 
     long min() {
-        if (isUnused()) {
+        if (hasOnlyInitialValues()) {
             return initialValue;
         }
         long min = Long.MAX_VALUE;

@@ -23,20 +23,21 @@ public final class Snapshot {
 
     private final Databases databases;
     private final SnapshotSink sink;
-    private final SnapshotSink scanSink;
+    private final SnapshotSink scanThreadSink;
     private final long version;
 
     // Used only by the thread that runs the snapshot.
-    private final RecordExporter scanExporter = new RecordExporter();
+    private final RecordExporter scanThreadExporter = new RecordExporter();
     private int visitedRecords;
     private int exportedRecords;
     private int postponedRecords;
 
-    /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#run()] has seen it.
+    /// Set by any thread; read under a slot lock, so that nothing reaches the sink after [#saveRemainingRecords()]
+    /// has seen it.
     private volatile boolean isCancelled;
 
     /// Null until the first swap. Changed under all slot locks.
-    private volatile @Nullable Swaps swaps;
+    private volatile @Nullable Swaps databaseSwaps;
 
     /// The permutation of the databases since the snapshot began, in both directions.
     private static final class Swaps {
@@ -60,7 +61,7 @@ public final class Snapshot {
     Snapshot(Databases databases, SnapshotSink sink, long version) {
         this.databases = databases;
         this.sink = sink;
-        this.scanSink = sink.forScanThread();
+        this.scanThreadSink = sink.forScanThread();
         this.version = version;
     }
 
@@ -69,21 +70,21 @@ public final class Snapshot {
     ///
     /// @return whether the sink received everything; false if the snapshot was cancelled, by [#cancel()] or
     ///     because all data or a large database was deleted meanwhile
-    public boolean run() {
-        return run(() -> {});
+    public boolean saveRemainingRecords() {
+        return saveRemainingRecords(() -> {});
     }
 
-    /// Like [#run()].
+    /// Like [#saveRemainingRecords()].
     ///
     /// @param betweenSteps called periodically while no lock is held, so that the caller can process what the sink
     ///     has received; may block
-    public boolean run(Runnable betweenSteps) {
+    public boolean saveRemainingRecords(Runnable betweenSteps) {
         try {
             for (int number = 0; number < databases.count(); number++) {
                 // A database that was created later was empty when the snapshot began.
                 var database = databases.getIfPresent(number);
                 for (int slot = 0; database != null && slot < HashSlot.COUNT && !isCancelled; slot++) {
-                    if (!isEmpty(database, slot)) {
+                    if (!isSlotEmpty(database, slot)) {
                         saveSlot(number, slot, betweenSteps);
                     }
                 }
@@ -94,8 +95,8 @@ public final class Snapshot {
         }
     }
 
-    /// Makes [#run()] return false soon. From any thread, also from the sink. Even if a snapshot is cancelled
-    /// before it was run, [#run()] must be called, so that another one can begin.
+    /// Makes [#saveRemainingRecords()] return false soon. From any thread, also from the sink. Even if a snapshot
+    /// is cancelled before it was run, [#saveRemainingRecords()] must be called, so that another one can begin.
     public void cancel() {
         isCancelled = true;
     }
@@ -105,10 +106,10 @@ public final class Snapshot {
     }
 
     /// Needs no lock. After a swap, the content may be elsewhere, so the result is always false.
-    private boolean isEmpty(Database database, int slot) {
+    private boolean isSlotEmpty(Database database, int slot) {
         long word = database.tableRoots.get(slot);
         VarHandle.acquireFence();
-        return word == 0 && swaps == null;
+        return word == 0 && databaseSwaps == null;
     }
 
     /// Saves a slot. The lock is held for one segment at a time, or for a part of one if its values are large.
@@ -125,8 +126,9 @@ public final class Snapshot {
                 }
             }
             try {
-                var currentSwaps = swaps;
-                var content = databases.get(currentSwaps == null ? database : currentSwaps.currentNumbers[database]);
+                var currentSwaps = databaseSwaps;
+                var content =
+                        databases.getOrCreate(currentSwaps == null ? database : currentSwaps.currentNumbers[database]);
                 long word = SegmentedHashTable.segmentAt(content.tableRoots.get(slot), position);
                 if (word == 0) {
                     return;
@@ -138,12 +140,12 @@ public final class Snapshot {
                 databases.locks().unlock(slot);
             }
             betweenSteps.run();
-            yieldCarrier();
+            yieldCarrierThread();
         } while (!atEnd && !isCancelled);
     }
 
     @SuppressWarnings("ThreadPriorityCheck") // virtual threads are not preempted, and there may be only one carrier
-    private static void yieldCarrier() {
+    private static void yieldCarrierThread() {
         if (Thread.currentThread().isVirtual()) {
             Thread.yield();
         }
@@ -163,7 +165,7 @@ public final class Snapshot {
         Segment.forEachRecord(word, record -> {
             boolean isHandedOver = KeyRecord.isInSnapshot(record);
             boolean isSaved = isMarked && isHandedOver;
-            if (postponedRecords > 0 || (exportedRecords > 0 && scanSink.isFull())) {
+            if (postponedRecords > 0 || (exportedRecords > 0 && scanThreadSink.isFull())) {
                 postponedRecords++;
                 if (isHandedOver && !isSaved) {
                     KeyRecord.setInSnapshot(record, false);
@@ -176,7 +178,7 @@ public final class Snapshot {
             }
             if (!isSaved) {
                 exportedRecords++;
-                copy(database, record, scanExporter, scanSink, scanSink);
+                exportToSinkBySize(database, record, scanThreadExporter, scanThreadSink, scanThreadSink);
             }
         });
         if (postponedRecords == 0) {
@@ -215,8 +217,8 @@ public final class Snapshot {
         clearStaleMarks(word);
         if (!KeyRecord.isInSnapshot(record)) {
             KeyRecord.setInSnapshot(record, true);
-            var currentSwaps = swaps;
-            copy(
+            var currentSwaps = databaseSwaps;
+            exportToSinkBySize(
                     currentSwaps == null ? database : currentSwaps.numbersAtStart[database],
                     record,
                     exporter,
@@ -225,13 +227,13 @@ public final class Snapshot {
         }
     }
 
-    private void copy(
+    private void exportToSinkBySize(
             int database,
             long record,
             RecordExporter exporter,
             SnapshotSink smallValueSink,
             SnapshotSink largeValueSink) {
-        if (ValueWork.copySteps(record) > ValueWork.BRIEF_STEPS_MAX) {
+        if (ValueWork.stepsToCopy(record) > ValueWork.BRIEF_LOCK_HOLD_STEPS_MAX) {
             databases.runAsLongLockHolder(
                     exporter.slotOf(record), () -> exporter.export(database, record, largeValueSink));
         } else {
@@ -240,16 +242,16 @@ public final class Snapshot {
     }
 
     /// Called before two databases are swapped. All slots are locked.
-    void beforeSwap(int one, int other) {
-        var before = swaps;
+    void beforeDatabaseSwap(int one, int other) {
+        var before = databaseSwaps;
         var currentSwaps = before == null ? new Swaps(databases.count()) : before;
         currentSwaps.swap(one, other);
-        swaps = currentSwaps;
+        databaseSwaps = currentSwaps;
         VarHandle.releaseFence(); // pairs with the fence in isEmpty
     }
 
     /// Called before a database is emptied. All slots are locked.
-    void beforeFlush(Database database) {
+    void beforeDatabaseFlush(Database database) {
         var exporter = new RecordExporter();
         long[] leftBytes = {FLUSHED_BYTES_MAX};
         for (int slot = 0; slot < HashSlot.COUNT && !isCancelled; slot++) {
@@ -275,7 +277,7 @@ public final class Snapshot {
             cancel();
             return false;
         }
-        leftBytes[0] -= ExternalValues.bytes(kind, value, Long.MAX_VALUE);
+        leftBytes[0] -= ExternalValues.externalBytes(kind, value, Long.MAX_VALUE);
         return true;
     }
 

@@ -29,7 +29,7 @@ public interface SnapshotSink {
     ///
     /// @param expiresAtMs [Strings#NO_EXPIRY] if the key does not expire; may be in the past
     /// @param usageMark when or how often the key was used, for [Keyspace#idleSeconds(int)] or
-    ///     [Keyspace#frequency(int)], depending on the policy
+    ///     [Keyspace#lfuCounter(int)], depending on the policy
     void onString(int database, Slice key, Slice value, long expiresAtMs, int usageMark);
 
     /// Receives a key whose value is not a string. The value must be read during the call.

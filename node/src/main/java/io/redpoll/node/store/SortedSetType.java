@@ -29,7 +29,7 @@ final class SortedSetType implements ValueType {
 
     @Override
     public long externalBytes(int encoding, long value, long samples) {
-        return MemberTable.estimateBytes(value, samples) + CountedTree.bytes(ScoredTable.treeRoot(value));
+        return MemberTable.estimateBytes(value, samples) + CountedTree.allocatedBytes(ScoredTable.treeRoot(value));
     }
 
     @Override
@@ -38,12 +38,12 @@ final class SortedSetType implements ValueType {
     }
 
     @Override
-    public void copy(SlabCache cache, int encoding, long value) {
+    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
         ScoredTable.copy(cache, value);
     }
 
     @Override
-    public long move(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long value, long position) {
         return mover.moveScoredTable(value, position);
     }
 }

@@ -26,15 +26,15 @@ public final class SortedSets {
     private final KeyTable table;
     private final SlabCache cache;
     private final ScoredPack pack = new ScoredPack();
-    private final ListpackSearch search = new ListpackSearch(2);
+    private final ListpackSearch listpackSearch = new ListpackSearch(2);
     private final ScoredTable members;
     private final ScoredSources sources;
     private final ScoredResult result;
     private final Slice memberView = new Slice();
 
     // The key of the opened sorted set.
-    private Slice key = new Slice();
-    private long record;
+    private Slice currentKey = new Slice();
+    private long currentRecord;
     private boolean isPacked;
     private int changeCount;
 
@@ -57,12 +57,12 @@ public final class SortedSets {
 
     /// An empty list of sources. It is independent of the opened sorted set.
     public ScoredSources beginSources() {
-        return sources.begin();
+        return sources.startEmpty();
     }
 
     /// An empty result, which the caller must close. It is independent of the opened sorted set until it is stored.
     public ScoredResult beginResult() {
-        return result.begin();
+        return result.startEmpty();
     }
 
     /// Opens the sorted set at a key for reading.
@@ -83,9 +83,9 @@ public final class SortedSets {
     }
 
     private boolean open(Slice newKey, long foundRecord) {
-        key = newKey;
-        record = foundRecord;
-        search.reset();
+        currentKey = newKey;
+        currentRecord = foundRecord;
+        listpackSearch.reset();
         if (foundRecord == 0) {
             return false;
         }
@@ -97,11 +97,11 @@ public final class SortedSets {
     }
 
     private long valueAddress() {
-        return KeyRecord.valueAddress(record);
+        return KeyRecord.valueAddress(currentRecord);
     }
 
     public int count() {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         return isPacked ? ScoredPack.count(valueAddress()) : members.count();
@@ -109,11 +109,11 @@ public final class SortedSets {
 
     /// The member's score, NaN if there is no such member.
     public double score(Slice name) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return Double.NaN;
         }
         if (isPacked) {
-            long entry = search.find(valueAddress(), name);
+            long entry = listpackSearch.find(valueAddress(), name);
             return entry == 0 ? Double.NaN : pack.score(entry);
         }
         return members.score(name);
@@ -121,11 +121,11 @@ public final class SortedSets {
 
     /// The member's rank, −1 if there is no such member.
     public long rank(Slice name) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return -1;
         }
         if (isPacked) {
-            long entry = search.find(valueAddress(), name);
+            long entry = listpackSearch.find(valueAddress(), name);
             return entry == 0 ? -1 : ScoredPack.rank(valueAddress(), entry);
         }
         return members.rank(name);
@@ -133,7 +133,7 @@ public final class SortedSets {
 
     /// Number of members with a smaller score or, if `orEqual`, with this one.
     public long countScoresBelow(double score, boolean orEqual) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         return isPacked
@@ -143,7 +143,7 @@ public final class SortedSets {
 
     /// Number of members whose names precede a name or, if `orEqual`, are equal to it. All must have the same score.
     public long countNamesBefore(Slice name, boolean orEqual) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         return isPacked ? pack.countNamesBelow(valueAddress(), name, orEqual) : members.countNamesBelow(name, orEqual);
@@ -158,7 +158,7 @@ public final class SortedSets {
 
     /// Continues to the next member of the iteration; false at the end.
     public boolean next() {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return false;
         }
         if (!isPacked) {
@@ -199,7 +199,7 @@ public final class SortedSets {
     /// Passes about `count` members to the visitor, possibly a few more, starting at a cursor. Returns the next cursor;
     /// 0 means both the start and the end. A packed set is visited completely.
     public long scan(long scanCursor, int count, ScoredMemberVisitor visitor) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return 0;
         }
         if (isPacked) {
@@ -215,8 +215,8 @@ public final class SortedSets {
     /// Sets the score of a member of the current set; adds the member if it is new.
     public void put(Slice name, double score) {
         changeCount++;
-        if (record == 0) {
-            create();
+        if (currentRecord == 0) {
+            createEmptySortedSet();
         }
         if (isPacked) {
             putPacked(name, score);
@@ -231,25 +231,25 @@ public final class SortedSets {
         long before = count();
         put(name, score);
         if (isPacked && count() == before) {
-            unpack();
+            convertListpackToTable();
         }
     }
 
-    private void create() {
-        record = table.create(key, PACKED_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
-        table.find(key);
+    private void createEmptySortedSet() {
+        currentRecord = table.createRecord(currentKey, PACKED_KIND, Listpack.EMPTY_BYTES, Strings.NO_EXPIRY);
+        table.find(currentKey);
         Listpack.create(valueAddress());
         isPacked = true;
     }
 
     private void putPacked(Slice name, double score) {
-        long entry = search.find(valueAddress(), name);
-        boolean staysPacked =
-                entry != 0 || fitsListpack(access.encodings(), ScoredPack.count(valueAddress()) + 1L, name.length());
+        long entry = listpackSearch.find(valueAddress(), name);
+        boolean staysPacked = entry != 0
+                || fitsListpack(access.encodingLimits(), ScoredPack.count(valueAddress()) + 1L, name.length());
         if (!staysPacked
                 || !Listpack.canGrow(
                         Listpack.bytes(valueAddress()), name.length() + (long) Doubles.WRITTEN_BYTES_MAX, 2)) {
-            unpack();
+            convertListpackToTable();
             members.put(name, score);
             return;
         }
@@ -260,7 +260,7 @@ public final class SortedSets {
         int bytes = Listpack.bytes(valueAddress());
         resizeValue(bytes + pack.memberBytes(name, score));
         pack.insert(valueAddress(), place, name, score);
-        search.onNameAdded(name);
+        listpackSearch.onNameAdded(name);
     }
 
     /// Whether a sorted set with this many members, of at most this many bytes each, is packed.
@@ -269,15 +269,16 @@ public final class SortedSets {
     }
 
     private void resizeValue(int bytes) {
-        record = table.resize(record, bytes, false);
+        currentRecord = table.resizeValue(currentRecord, bytes, false);
     }
 
     /// Converts a packed set to a table and a tree.
-    private void unpack() {
+    private void convertListpackToTable() {
         int bytes = Listpack.bytes(valueAddress());
         long copy = cache.allocate(bytes);
         Memory.copy(valueAddress(), copy, bytes);
-        record = table.replace(record, key, SKIPLIST_KIND, ScoredTable.HEADER_BYTES, KeyRecord.expiresAt(record));
+        currentRecord = table.replaceRecord(
+                currentRecord, currentKey, SKIPLIST_KIND, ScoredTable.HEADER_BYTES, KeyRecord.expiresAt(currentRecord));
         isPacked = false;
         members.create(valueAddress());
         for (long entry = Listpack.first(copy); entry != 0; entry = ScoredPack.next(entry)) {
@@ -288,11 +289,11 @@ public final class SortedSets {
 
     /// Removes a member of the current set; returns whether it existed.
     public boolean remove(Slice name) {
-        if (record == 0) {
+        if (currentRecord == 0) {
             return false;
         }
         if (isPacked) {
-            long entry = search.find(valueAddress(), name);
+            long entry = listpackSearch.find(valueAddress(), name);
             if (entry == 0) {
                 return false;
             }
@@ -322,9 +323,9 @@ public final class SortedSets {
     }
 
     private void removeKey() {
-        table.find(key);
-        table.remove();
-        record = 0;
+        table.find(currentKey);
+        table.removeFoundRecord();
+        currentRecord = 0;
     }
 
     /// Completes the changes of the current set: reports them as one event, and removes the key if no member is left.
@@ -333,12 +334,12 @@ public final class SortedSets {
         if (changeCount == 0) {
             return;
         }
-        access.reportChange(key, event);
+        access.reportChange(currentKey, event);
         if (count() == 0) {
-            if (record != 0) {
+            if (currentRecord != 0) {
                 removeKey();
             }
-            access.reportEvent(key, Event.DEL);
+            access.reportEvent(currentKey, Event.DEL);
         }
     }
 }

@@ -39,12 +39,12 @@ final class StreamType implements ValueType {
     }
 
     @Override
-    public void copy(SlabCache cache, int encoding, long value) {
+    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {
         StreamMemory.copy(cache, value);
     }
 
     @Override
-    public long move(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long value, long position) {
         return mover.moveStream(value, position);
     }
 }

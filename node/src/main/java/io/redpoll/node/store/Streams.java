@@ -10,14 +10,14 @@ import io.redpoll.platform.bytes.Slice;
 /// A stream's key continues to exist when the stream is empty. Used by one thread, with the slot of the opened key
 /// locked.
 public final class Streams extends StreamEditor {
-    private static final int KIND = Encoding.kind(Type.STREAM, Encoding.STREAM);
+    private static final int STREAM_KIND = Encoding.kind(Type.STREAM, Encoding.STREAM);
 
     private final RecordAccess access;
     private final KeyTable table;
 
     // The key of the opened stream.
-    private Slice key = new Slice();
-    private long record;
+    private Slice currentKey = new Slice();
+    private long currentRecord;
     private int changeCount;
 
     Streams(RecordAccess access) {
@@ -44,23 +44,23 @@ public final class Streams extends StreamEditor {
     }
 
     private boolean open(Slice newKey, long foundRecord) {
-        key = newKey;
-        record = foundRecord;
+        currentKey = newKey;
+        currentRecord = foundRecord;
         return foundRecord != 0;
     }
 
     /// Creates an empty stream at the opened key, which does not exist.
-    public void create() {
-        table.create(key, KIND, EMPTY_BYTES, Strings.NO_EXPIRY);
-        record = table.find(key);
-        initialize();
+    public void createEmptyStream() {
+        table.createRecord(currentKey, STREAM_KIND, EMPTY_STREAM_BYTES, Strings.NO_EXPIRY);
+        currentRecord = table.find(currentKey);
+        writeEmptyStream();
     }
 
     /// Completes the changes of the current stream: reports them as one event. Does nothing if nothing was changed.
     public void finishChanges(Event event) {
         if (changeCount > 0) {
             changeCount = 0;
-            access.reportChange(key, event);
+            access.reportChange(currentKey, event);
         }
     }
 
@@ -68,23 +68,23 @@ public final class Streams extends StreamEditor {
     public void finishChangesSilently() {
         if (changeCount > 0) {
             changeCount = 0;
-            access.reportSilentChange(key);
+            access.reportSilentChange(currentKey);
         }
     }
 
     /// Reports an additional event of the same command.
     public void reportEvent(Event event) {
-        access.reportEvent(key, event);
+        access.reportEvent(currentKey, event);
     }
 
     @Override
     public boolean exists() {
-        return record != 0;
+        return currentRecord != 0;
     }
 
     @Override
-    public EncodingConfig limits() {
-        return access.encodings();
+    public EncodingConfig chunkLimits() {
+        return access.encodingLimits();
     }
 
     @Override
@@ -99,12 +99,12 @@ public final class Streams extends StreamEditor {
 
     @Override
     protected long root() {
-        return KeyRecord.valueAddress(record);
+        return KeyRecord.valueAddress(currentRecord);
     }
 
     @Override
     protected void resizeValue(long bytes) {
-        record = table.resize(record, bytes, false);
+        currentRecord = table.resizeValue(currentRecord, bytes, false);
     }
 
     @Override

@@ -7,7 +7,7 @@ import io.redpoll.platform.bytes.Numbers;
 /// Strings, which are always in the record as a whole.
 final class StringType implements ValueType {
     /// The longest string that Redis calls `embstr` (object.c).
-    private static final int EMBEDDED_BYTES_MAX = 44;
+    private static final int EMBSTR_BYTES_MAX = 44;
 
     @Override
     public String name() {
@@ -22,7 +22,7 @@ final class StringType implements ValueType {
         if (Numbers.isLong(value, length)) {
             return "int";
         }
-        return length <= EMBEDDED_BYTES_MAX ? "embstr" : "raw";
+        return length <= EMBSTR_BYTES_MAX ? "embstr" : "raw";
     }
 
     @Override
@@ -44,10 +44,10 @@ final class StringType implements ValueType {
     public void free(SlabCache cache, int encoding, long value) {}
 
     @Override
-    public void copy(SlabCache cache, int encoding, long value) {}
+    public void copyExternalBlocks(SlabCache cache, int encoding, long value) {}
 
     @Override
-    public long move(ValueMover mover, int encoding, long value, long position) {
+    public long defrag(ValueMover mover, int encoding, long value, long position) {
         return 0;
     }
 }

@@ -18,7 +18,7 @@ public final class Strings {
     public static final long KEEP_EXPIRY = -2;
 
     /// The kind of a string that was changed in place.
-    static final int EDITED_KIND = Encoding.kind(Type.STRING, Encoding.EDITED_STRING);
+    static final int EDITED_IN_PLACE_KIND = Encoding.kind(Type.STRING, Encoding.EDITED_STRING);
 
     private final RecordAccess access;
     private final KeyTable table;
@@ -51,7 +51,7 @@ public final class Strings {
             expiresAt = record == 0 ? NO_EXPIRY : KeyRecord.expiresAt(record);
         } else if (expiresAt != NO_EXPIRY && expiresAt <= access.nowMs()) {
             if (record != 0) {
-                table.remove();
+                table.removeFoundRecord();
                 access.reportChange(key, Event.DEL);
             }
             return;
@@ -61,8 +61,8 @@ public final class Strings {
         }
         int length = value.length();
         record = record == 0
-                ? table.create(key, Type.STRING, length, expiresAt)
-                : table.replace(record, key, Type.STRING, length, expiresAt);
+                ? table.createRecord(key, Type.STRING, length, expiresAt)
+                : table.replaceRecord(record, key, Type.STRING, length, expiresAt);
         Memory.copy(value.address(), KeyRecord.valueAddress(record), length);
         access.reportChange(key, event);
         if (expiresAtMs >= 0 && event != Event.RESTORE) {
@@ -87,8 +87,8 @@ public final class Strings {
         if (record == 0) {
             record = create(key, length);
         } else {
-            record = table.resize(record, length, true);
-            KeyRecord.setKind(record, EDITED_KIND);
+            record = table.resizeValue(record, length, true);
+            KeyRecord.setKind(record, EDITED_IN_PLACE_KIND);
         }
         Memory.copy(tail.address(), KeyRecord.valueAddress(record) + before, tail.length());
         access.reportChange(key, Event.APPEND);
@@ -108,7 +108,7 @@ public final class Strings {
             throw OverflowException.INSTANCE;
         }
         int length = Numbers.lengthOf(sum);
-        record = record == 0 ? create(key, length) : table.resize(record, length, false);
+        record = record == 0 ? create(key, length) : table.resizeValue(record, length, false);
         KeyRecord.setKind(record, Type.STRING);
         Numbers.write(KeyRecord.valueAddress(record), sum);
         access.reportChange(key, Event.INCRBY);
@@ -126,8 +126,8 @@ public final class Strings {
             return before;
         }
         long length = Math.max(before, Math.addExact(offset, bytes.length()));
-        record = record == 0 ? create(key, length) : table.resize(record, length, before > 0);
-        KeyRecord.setKind(record, EDITED_KIND);
+        record = record == 0 ? create(key, length) : table.resizeValue(record, length, before > 0);
+        KeyRecord.setKind(record, EDITED_IN_PLACE_KIND);
         long address = KeyRecord.valueAddress(record);
         if (offset > before) {
             Memory.fill(address + before, offset - before, (byte) 0);
@@ -139,7 +139,7 @@ public final class Strings {
 
     /// Creates a string of that length, at a key that was just not found. The caller must write its bytes.
     long create(Slice key, long length) {
-        return table.create(key, Type.STRING, length, NO_EXPIRY);
+        return table.createRecord(key, Type.STRING, length, NO_EXPIRY);
     }
 
     /// The record of a string that will be changed, or 0.

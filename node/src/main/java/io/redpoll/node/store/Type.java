@@ -38,7 +38,7 @@ public final class Type {
     private Type() {}
 
     /// @param code not [#NONE]
-    static ValueType of(int code) {
+    static ValueType ofCode(int code) {
         return BY_CODE[code];
     }
 
@@ -49,7 +49,7 @@ public final class Type {
 
     /// The name for the command TYPE; `none` for [#NONE].
     public static String name(int code) {
-        return code == NONE ? "none" : of(code).name();
+        return code == NONE ? "none" : ofCode(code).name();
     }
 
     /// The type with this name, in any case; [#NONE] if there is none.

@@ -8,19 +8,19 @@ import java.util.function.LongConsumer;
 
 /// For defragmentation, moves the parts of a value that are stored outside its key's record: members and their tables,
 /// the trees of sorted sets, the chunks of lists, and streams. It works in steps, so that a large value does not block
-/// its slot for long. The methods take and return positions as [ValueType#move] does.
+/// its slot for long. The methods take and return positions as [ValueType#defrag] does.
 final class ValueMover {
 
     /// Each step in a list must iterate from its head, so it checks at least one chunk for this many that it skips.
-    private static final int SKIPPED_PER_CHECKED = 8;
+    private static final int SKIPPED_TO_CHECKED_CHUNK_RATIO = 8;
 
     private final BlockMover mover;
     private final SegmentedHashTable segments;
     private final MemberTree tree;
     private final ChunkChain chunks;
     private final StreamMover streams;
-    private final LongConsumer moveMember = this::moveMember;
-    private final LongConsumer moveScoredMember = this::moveScoredMember;
+    private final LongConsumer memberMover = this::moveMember;
+    private final LongConsumer scoredMemberMover = this::moveScoredMember;
     private long scoredTableAddress;
 
     ValueMover(SlabCache cache, BlockMover mover) {
@@ -37,7 +37,7 @@ final class ValueMover {
     }
 
     long moveTable(long header, long position) {
-        return moveSegments(header, position, moveMember);
+        return moveSegments(header, position, memberMover);
     }
 
     private long moveSegments(long header, long position, LongConsumer cellMover) {
@@ -45,7 +45,7 @@ final class ValueMover {
         if (root == 0) {
             return 0;
         }
-        long next = segments.move(mover, root, position, BlockMover.BLOCKS_PER_STEP, cellMover);
+        long next = segments.defrag(mover, root, position, BlockMover.BLOCKS_PER_STEP, cellMover);
         Memory.putLong(header, segments.root());
         return next;
     }
@@ -55,15 +55,15 @@ final class ValueMover {
     long moveScoredTable(long header, long position) {
         if ((position & 1) == 0) {
             scoredTableAddress = header;
-            long next = moveSegments(header, position, moveScoredMember);
+            long next = moveSegments(header, position, scoredMemberMover);
             return next == 0 ? 1 : next;
         }
         long root = ScoredTable.treeRoot(header);
         long count = MemberTable.count(header);
         long rank = position >>> 1;
         for (int leaves = 0; leaves < BlockMover.BLOCKS_PER_STEP && rank < count; leaves++) {
-            root = tree.move(mover, root, rank);
-            rank = tree.rankAfterMove();
+            root = tree.defragmentPathToRank(mover, root, rank);
+            rank = tree.rankAfterDefragmentedLeaf();
         }
         ScoredTable.setTreeRoot(header, root);
         return rank < count ? (rank << 1) + 1 : 0;
@@ -71,13 +71,15 @@ final class ValueMover {
 
     long moveChunkChain(long header, int firstChunkIndex) {
         chunks.open(header, 0, 0);
-        return chunks.move(
-                mover, firstChunkIndex, Math.max(BlockMover.BLOCKS_PER_STEP, firstChunkIndex / SKIPPED_PER_CHECKED));
+        return chunks.defragChunks(
+                mover,
+                firstChunkIndex,
+                Math.max(BlockMover.BLOCKS_PER_STEP, firstChunkIndex / SKIPPED_TO_CHECKED_CHUNK_RATIO));
     }
 
     long moveStream(long root, long position) {
         if (position == 0) {
-            streams.begin();
+            streams.beginStream();
         }
         return streams.moveNextBlocks(root) ? 1 : 0;
     }

@@ -7,8 +7,8 @@ import io.redpoll.node.memory.SlabCache;
 /// a default, because a forgotten one would leak memory or free it twice.
 ///
 /// The methods after `encodingName` are about the blocks outside the key's record. They are called only for
-/// [external encodings][Encoding#isExternal(int)], and `value` is the address of the bytes in the record, or of a copy
-/// of them. Implementations have no state; the caller has locked the slot, or owns the value.
+/// [external encodings][Encoding#hasExternalBlocks(int)], and `value` is the address of the bytes in the record, or of
+/// a copy of them. Implementations have no state; the caller has locked the slot, or owns the value.
 interface ValueType {
 
     /// The name for TYPE and SCAN.
@@ -34,11 +34,11 @@ interface ValueType {
     void free(SlabCache cache, int encoding, long value);
 
     /// Completes a deep copy: after the bytes of a value were copied, duplicates everything that they point to.
-    void copy(SlabCache cache, int encoding, long value);
+    void copyExternalBlocks(SlabCache cache, int encoding, long value);
 
     /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, for defragmentation.
     ///
     /// @param position returned by the previous step; 0 at first
     /// @return the position to continue with; 0 at the end
-    long move(ValueMover mover, int encoding, long value, long position);
+    long defrag(ValueMover mover, int encoding, long value, long position);
 }

@@ -3,28 +3,29 @@ package io.redpoll.node.store;
 /// Estimates the work of reading a whole value, in steps of about 100 ns.
 final class ValueWork {
     /// Event loops do not wait for a lock whose holder has more work than this: about 10 ms.
-    static final long BRIEF_STEPS_MAX = 100_000;
+    static final long BRIEF_LOCK_HOLD_STEPS_MAX = 100_000;
 
     private static final int BYTES_PER_STEP = 128;
 
     /// How many elements are measured to estimate the bytes of a value.
-    private static final int SAMPLES = 1000;
+    private static final int SAMPLED_ELEMENT_COUNT = 1000;
 
     private ValueWork() {}
 
     /// One step for each element outside the record, and for each 128 bytes in it.
-    static long readSteps(long record) {
+    static long stepsToRead(long record) {
         return KeyRecord.valueLength(record) / BYTES_PER_STEP
-                + ExternalValues.extent(KeyRecord.kind(record), KeyRecord.valueAddress(record));
+                + ExternalValues.estimateElements(KeyRecord.kind(record), KeyRecord.valueAddress(record));
     }
 
-    /// Like [#readSteps(long)], but also counts the bytes of the elements.
-    static long copySteps(long record) {
-        long steps = readSteps(record);
-        return steps > BRIEF_STEPS_MAX
+    /// Like [#stepsToRead(long)], but also counts the bytes of the elements.
+    static long stepsToCopy(long record) {
+        long steps = stepsToRead(record);
+        return steps > BRIEF_LOCK_HOLD_STEPS_MAX
                 ? steps
                 : steps
-                        + ExternalValues.bytes(KeyRecord.kind(record), KeyRecord.valueAddress(record), SAMPLES)
+                        + ExternalValues.externalBytes(
+                                        KeyRecord.kind(record), KeyRecord.valueAddress(record), SAMPLED_ELEMENT_COUNT)
                                 / BYTES_PER_STEP;
     }
 }

@@ -165,7 +165,7 @@ class CommandJournallerTest {
         var call = set("v");
         var keys = new KeyPositions();
         call.command().findKeys(call, keys);
-        call.data().begin(0, 0);
+        call.data().beginCommand(0, 0);
         keyspace.locks().lock(call.at(1).slot());
         try {
             call.strings().set(call.at(1), Slice.of("v".repeat(VALUE_BYTES)), Strings.NO_EXPIRY, Event.SET);

@@ -320,7 +320,7 @@ public final class ModelNode implements AutoCloseable {
 
     /// The number of keys. Unlike DBSIZE, this evicts no keys if memory is short.
     long size() {
-        return keyspace.size(0);
+        return keyspace.keyCount(0);
     }
 
     /// Removes keys that have expired by now, and evicts keys if memory is short.
@@ -407,7 +407,7 @@ public final class ModelNode implements AutoCloseable {
         var snapshot = new RespSnapshotEncoder(NOWHERE, MemoryCeiling.PROCESS);
         var walk = keyspace.beginSnapshot(snapshot, () -> {});
         writes.run();
-        walk.run();
+        walk.saveRemainingRecords();
         var other = empty();
         try (var applier = other.dispatch.appliers().forJournal(other.keyspace)) {
             for (var piece = snapshot.takePiece(); piece != null; piece = snapshot.takePiece()) {
@@ -476,9 +476,9 @@ public final class ModelNode implements AutoCloseable {
                 streams.add(latin(key));
             } else if (value.moduleType() == null) { // otherwise, only the digests are compared
                 while (value.next()) {
-                    shown.add(latin(value.name())
+                    shown.add(latin(value.elementName())
                             + (value.type() == Type.HASH
-                                    ? "=" + latin(value.value()) + until(value.fieldExpiresAtMs())
+                                    ? "=" + latin(value.fieldValue()) + until(value.fieldExpiresAtMs())
                                     : "")
                             + (value.type() == Type.SORTED_SET ? "=" + value.score() : ""));
                 }

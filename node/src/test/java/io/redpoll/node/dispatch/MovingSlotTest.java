@@ -237,7 +237,7 @@ class MovingSlotTest {
         assertEquals(TRYAGAIN, client.ask("RENAME {k}1 {k}new"));
         assertTrue(client.ask("EVAL \"return redis.call('SET','{k}new',1)\" 1 {k}1")
                 .contains("non local key"));
-        assertEquals(2, keyspace.size(0, SLOT));
+        assertEquals(2, keyspace.keyCount(0, SLOT));
     }
 
     /// Otherwise the client would see the deleted value on the target, or MIGRATE would delete the client's new value.

@@ -272,7 +272,7 @@ class UnderestimatedWorkTest {
     void snapshotOfALargeValueHoldsBackOnlyItsReaders(String write) {
         loop.client(dispatch).ask(write.replace("LARGE", "x".repeat(10_000_000)));
 
-        assertTrue(beginSnapshot().run());
+        assertTrue(beginSnapshot().saveRemainingRecords());
 
         assertEquals(List.of(true), wasKnown);
         assertFalse(dispatch.longCommands().isAnyRunning());
@@ -287,7 +287,7 @@ class UnderestimatedWorkTest {
 
         assertEquals(List.of(true), wasKnown);
         assertFalse(dispatch.longCommands().isAnyRunning());
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
     }
 
     @Test
@@ -298,7 +298,7 @@ class UnderestimatedWorkTest {
         assertEquals("$-1", loop.client(dispatch).ask("GET k"));
 
         assertEquals(List.of(), wasKnown);
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
     }
 
     @Test
@@ -310,7 +310,7 @@ class UnderestimatedWorkTest {
 
         assertEquals("", client.ask("MSET a 1 b 1 c 1"));
         assertEquals("+OK", client.awaitReply());
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
     }
 
     @Test
@@ -331,7 +331,7 @@ class UnderestimatedWorkTest {
 
         producer.ask("RPUSH jobs job");
         assertEquals("$3\r\njob", consumer.awaitReply());
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
     }
 
     @Test
@@ -351,7 +351,7 @@ class UnderestimatedWorkTest {
         assertEquals("$1\r\na", first.awaitReply());
         assertEquals("$1\r\nb", second.awaitReply());
         assertFalse(copyingThreads.contains(Thread.currentThread()));
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
     }
 
     /// Its other keys are not locked, so it must not even look at their size.
@@ -367,7 +367,7 @@ class UnderestimatedWorkTest {
 
         assertEquals(":0", producer.ask("LLEN jobs"));
         assertEquals("*2\r\n$4\r\njobs\r\n$1\r\na", consumer.awaitReply());
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
     }
 
     @Test
@@ -490,8 +490,8 @@ class UnderestimatedWorkTest {
         keyspace.runExpireCycle(access, Clock.SYSTEM.nowMs(), () -> true);
 
         assertTrue(wasKnown.size() < 5, wasKnown.size() + " values were copied");
-        assertTrue(keyspace.isExpiryBehind(access));
-        assertTrue(snapshot.run());
+        assertTrue(keyspace.hasExpiryBacklog(access));
+        assertTrue(snapshot.saveRemainingRecords());
     }
 
     @Test
@@ -518,7 +518,7 @@ class UnderestimatedWorkTest {
         int slot = Slice.of("k").slot();
         keyspace.locks().forLongCommands().lock(slot);
 
-        assertTrue(snapshot.run(() -> {
+        assertTrue(snapshot.saveRemainingRecords(() -> {
             if (keyspace.locks().isHeldForLong(slot)) {
                 keyspace.locks().unlock(slot);
             }
@@ -534,7 +534,7 @@ class UnderestimatedWorkTest {
         keyspace.runExpireCycle(keyspace.openAccess(), Clock.SYSTEM.nowMs(), () -> true);
 
         keyspace.locks().unlock(slot);
-        assertEquals(1, keyspace.size(0));
+        assertEquals(1, keyspace.keyCount(0));
     }
 
     private void apply(String... commands) {

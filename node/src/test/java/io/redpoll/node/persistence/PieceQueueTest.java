@@ -77,7 +77,7 @@ class PieceQueueTest {
         var key = Slice.of("key");
         var access = keyspace.openAccess();
         keyspace.locks().lock(key.slot());
-        access.begin(0, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
         access.strings().set(key, Slice.of(value), Strings.NO_EXPIRY);
         keyspace.locks().unlock(key.slot());
         access.close();

@@ -113,7 +113,7 @@ class RdbLoadTest {
         var file = bytes("REDIS0010", 0xfe, 0, 0xfb, 0x81, "\1\0\0\0\0\0\0\0", 0, 0, 1, "k", 1, "v", 0xff);
         long before = SLAB.exactUsedBytes();
         load(file, false, keyspace);
-        assertEquals(1, keyspace.size(0));
+        assertEquals(1, keyspace.keyCount(0));
         assertTrue(SLAB.exactUsedBytes() - before < 1024, "bytes: " + (SLAB.exactUsedBytes() - before));
     }
 
@@ -203,7 +203,7 @@ class RdbLoadTest {
         load(bytes("REDIS0003", 0xfe, 0, 0xfd, 0, 0, 0, 0, 1, 1, "l", 1, 1, "v", 0xff), false, keyspace, false);
 
         var access = keyspace.openAccess();
-        access.begin(0, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
         assertTrue(access.keys().exists(Slice.of("l")));
     }
 
@@ -235,7 +235,7 @@ class RdbLoadTest {
 
         load(file.toByteArray(), true, keyspace);
 
-        assertEquals(10_001, keyspace.size(0));
+        assertEquals(10_001, keyspace.keyCount(0));
         assertTrue(SLAB.exactUsedBytes() - before < 12 << 20, SLAB.exactUsedBytes() - before + " bytes");
     }
 
@@ -259,7 +259,7 @@ class RdbLoadTest {
         var into = newKeyspace();
         try {
             load(file, checksums, into);
-            return into.size(0);
+            return into.keyCount(0);
         } finally {
             into.close();
         }
@@ -293,7 +293,7 @@ class RdbLoadTest {
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
-            assertTrue(cut.run());
+            assertTrue(cut.saveRemainingRecords());
             rdb.writeTrailer();
             var piece = Objects.requireNonNull(rdb.takePiece());
             long checksum = Crc64.update(0, piece.memoryAddress(), piece.readableBytes());
@@ -307,7 +307,7 @@ class RdbLoadTest {
     }
 
     private static void fill(Access access) {
-        access.begin(0, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
         access.strings().set(Slice.of("short"), Slice.of("value"), Strings.NO_EXPIRY);
         access.strings().set(Slice.of("number"), Slice.of("-1234"), NOW_MS + 5_000);
         access.strings().set(Slice.of("compressed"), Slice.of("abcd".repeat(30)), Strings.NO_EXPIRY);
@@ -335,14 +335,14 @@ class RdbLoadTest {
         }
         access.sortedSets().finishChanges(Event.ZADD);
         stream(access);
-        access.begin(5, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(5, Access.BEFORE_ANY_EXPIRY);
         access.strings().set(Slice.of("in-five"), Slice.of("5"), Strings.NO_EXPIRY);
     }
 
     private static void stream(Access access) {
         var streams = access.streams();
         streams.openForWrite(Slice.of("stream"));
-        streams.create();
+        streams.createEmptyStream();
         Slice[] words = {Slice.of("f"), Slice.of("v"), Slice.of("g"), Slice.of("12")};
         for (int i = 1; i <= 5; i++) {
             streams.append(new StreamId(i, i), each -> words[each], 0, 2);
@@ -361,7 +361,7 @@ class RdbLoadTest {
     @Test
     void largeValuesAreWrittenInSeveralPieces() throws IOException {
         var access = keyspace.openAccess();
-        access.begin(0, Access.BEFORE_ANY_EXPIRY);
+        access.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
         var megabyte = Slice.of("x".repeat(1 << 20));
         for (var name : List.of("changed", "kept")) {
             access.lists().openForWrite(Slice.of(name));
@@ -374,13 +374,13 @@ class RdbLoadTest {
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
             var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
-            access.begin(0, Access.BEFORE_ANY_EXPIRY);
+            access.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
             keyspace.locks().lockAll();
             access.keys().delete(Slice.of("changed"));
             keyspace.locks().unlockAll();
             take(rdb, out); // what stands before all keys
             take(rdb, out); // the beginning of the value
-            assertTrue(cut.run());
+            assertTrue(cut.saveRemainingRecords());
             takeAll(rdb, out);
             rdb.writeTrailer();
             takeAll(rdb, out);
@@ -390,7 +390,7 @@ class RdbLoadTest {
         try {
             load(out.toByteArray(), false, into);
             var loaded = into.openAccess();
-            loaded.begin(0, Access.BEFORE_ANY_EXPIRY);
+            loaded.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
             for (var name : List.of("changed", "kept")) {
                 assertTrue(loaded.lists().open(Slice.of(name)));
                 assertEquals(20, loaded.lists().count());

@@ -35,7 +35,7 @@ class SnapshotFileWriterTest {
         for (int i = 0; i < KEYS; i++) {
             var key = Slice.of("key" + i);
             keyspace.locks().lock(key.slot());
-            access.begin(0, Access.BEFORE_ANY_EXPIRY);
+            access.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
             access.strings().set(key, Slice.of(value.repeat(VALUE_BYTES)), Strings.NO_EXPIRY);
             keyspace.locks().unlock(key.slot());
         }

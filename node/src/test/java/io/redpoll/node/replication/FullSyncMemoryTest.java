@@ -50,9 +50,9 @@ class FullSyncMemoryTest {
     }
 
     private void assertReplaced() throws IOException {
-        assertEquals(KEYS + 1, replica.keyspace.size(0));
+        assertEquals(KEYS + 1, replica.keyspace.keyCount(0));
         assertEquals(VALUE, replica.call("GET new0"));
-        assertEquals(1, replica.keyspace.size(1));
+        assertEquals(1, replica.keyspace.keyCount(1));
         assertTrue(replica.keyspace.reservedMemory() < MAXMEMORY, replica.keyspace.reservedMemory() + " bytes");
         try (var files = Files.list(directory.resolve("replica"))) {
             assertEquals(

@@ -84,7 +84,7 @@ class MasterDataLossTest {
         TestNode.await("MASTERDOWN", () -> replica.call("GET price").startsWith("MASTERDOWN"));
         replica.member.applyServingLimits();
         assertTrue(replica.call("GET price").startsWith("MASTERDOWN"));
-        assertEquals(2, replica.keyspace.size(0));
+        assertEquals(2, replica.keyspace.keyCount(0));
         assertEquals(List.of(), savedFiles());
 
         replica.replicaOf(master);

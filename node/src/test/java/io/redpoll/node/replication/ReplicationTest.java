@@ -85,9 +85,9 @@ class ReplicationTest {
         var b = nodes.start("b", portB);
         b.replicaOf(a);
         a.call("SET short 1 PX 50");
-        TestNode.await("the key to go", () -> a.keyspace.size(0) == 0);
+        TestNode.await("the key to go", () -> a.keyspace.keyCount(0) == 0);
         b.awaitSync(a);
-        assertEquals(0, b.keyspace.size(0));
+        assertEquals(0, b.keyspace.keyCount(0));
     }
 
     @Test
@@ -104,9 +104,9 @@ class ReplicationTest {
         a.call("HSETEX short PX 50 FIELDS 2 x 1 y 2");
         TestNode.await(
                 "fields to go",
-                () -> a.keyspace.size(0) == 2 && a.call("HLEN after").equals("2"));
+                () -> a.keyspace.keyCount(0) == 2 && a.call("HLEN after").equals("2"));
         b.awaitSync(a);
-        assertEquals(2, b.keyspace.size(0));
+        assertEquals(2, b.keyspace.keyCount(0));
         assertEquals("[4102444800000, -2, -1]", b.call("HPEXPIRETIME after FIELDS 3 x y z"));
         assertEquals(a.call("HPEXPIRETIME after FIELDS 1 x"), b.call("HPEXPIRETIME after FIELDS 1 x"));
     }

@@ -69,7 +69,7 @@ class RestartFromOldFilesTest {
         long offers = empty.member.replicas().fullSyncs();
         TestNode.await(
                 "the replica has decided",
-                () -> empty.member.replicas().fullSyncs() >= offers + 2 || b.keyspace.size(0) == 0);
+                () -> empty.member.replicas().fullSyncs() >= offers + 2 || b.keyspace.keyCount(0) == 0);
         assertEquals("1", b.call("GET k"));
     }
 

@@ -117,7 +117,7 @@ class ShardChangeTest {
         replica.awaitSync(full);
         assertEquals("OK", replica.call("READONLY"));
         assertEquals("1", replica.call("GET k"));
-        assertEquals(1, replica.keyspace.size(0));
+        assertEquals(1, replica.keyspace.keyCount(0));
         assertEquals(FIRST, replica.status().getShardId());
     }
 

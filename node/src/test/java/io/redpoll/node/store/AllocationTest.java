@@ -65,7 +65,7 @@ class AllocationTest {
         for (int i = 0; i < keys.length; i++) {
             var key = keys[i];
             var field = fields[(i + number) % fields.length];
-            access.begin(0, store.nowMs + number);
+            access.beginCommand(0, store.nowMs + number);
             int slot = key.slot();
             locks.lock(slot);
             hashes.openForWrite(key);
@@ -88,7 +88,7 @@ class AllocationTest {
         long read = 0;
         access.prefetch(keys, keys.length);
         for (var key : keys) {
-            access.begin(0, store.nowMs + number);
+            access.beginCommand(0, store.nowMs + number);
             int slot = key.slot();
             locks.lock(slot);
             access.strings().set(key, values[number % 3], number % 2 == 0 ? Strings.NO_EXPIRY : 2_000_000);

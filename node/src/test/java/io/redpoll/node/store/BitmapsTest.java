@@ -44,9 +44,9 @@ class BitmapsTest {
     void settingABitToItsCurrentValueIsNoChange() {
         set("k", 7, 1);
         assertEquals(1, set("k", 7, 1));
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
         assertEquals(0, set("k", 8, 0));
-        assertEquals(1, store.access.changes());
+        assertEquals(1, store.access.changeCount());
     }
 
     @Test
@@ -63,26 +63,26 @@ class BitmapsTest {
             var value = bitmaps.beginEdit(key, 33);
             assertEquals("abc\0\0", TestStore.text(value));
             bitmaps.endEdit(key, false);
-            return store.access.changes();
+            return store.access.changeCount();
         });
-        assertEquals(1, store.access.changes());
+        assertEquals(1, store.access.changeCount());
         store.<Integer>with("k", key -> {
             bitmaps.beginEdit(key, 8);
             bitmaps.endEdit(key, false);
             return 0;
         });
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
     }
 
     @Test
-    void combiningEmptySourcesDeletesTheTarget() {
+    void bitopOfEmptySourcesDeletesTheTarget() {
         store.set(TAG + "d", "abc");
         assertEquals(0, combine(BitOperation.AND, "d", "x", "y"));
         assertNull(store.get(TAG + "d"));
     }
 
     @Test
-    void combineDropsTheExpiry() {
+    void bitopClearsTheExpiry() {
         store.set(TAG + "d", "abc", 2_000_000);
         assertEquals(3, combine(BitOperation.OR, "d", "d"));
         assertEquals("abc", store.get(TAG + "d"));
@@ -91,7 +91,7 @@ class BitmapsTest {
 
     private int combine(BitOperation operation, String target, String... sources) {
         return store.with(TAG + target, key -> {
-            bitmaps.begin();
+            bitmaps.clearSources();
             for (var source : sources) {
                 bitmaps.addSource(store.slice(TAG + source));
             }
@@ -102,7 +102,7 @@ class BitmapsTest {
     @ParameterizedTest
     @EnumSource
     @Rotates
-    void combineAgreesWithTheModel(BitOperation operation) {
+    void bitopAgreesWithTheModel(BitOperation operation) {
         var random = new SplittableRandom(Seed.of(operation.name().hashCode()));
         for (int round = 0; round < 400; round++) {
             int count = operation == BitOperation.NOT ? 1 : operation.sourcesMin() + random.nextInt(4);

@@ -32,9 +32,9 @@ class DatabaseTest {
         last.takeContentFrom(first);
         assertEquals(ExpiryTime.NEVER, first.earliestExpiryMs());
         assertEquals(5, last.earliestExpiryMs());
-        assertFalse(last.earliest.isUnused());
+        assertFalse(last.earliest.hasOnlyInitialValues());
         last.detachTables();
-        assertTrue(last.earliest.isUnused());
+        assertTrue(last.earliest.hasOnlyInitialValues());
         assertEquals(ExpiryTime.NEVER, last.earliestExpiryMs());
     }
 
@@ -47,11 +47,11 @@ class DatabaseTest {
         one.swapContentWith(other);
 
         assertEquals(5, other.earliestExpiryMs());
-        assertTrue(one.earliest.isUnused());
+        assertTrue(one.earliest.hasOnlyInitialValues());
     }
 
     @Test
-    void databaseOutsideTheHeapIsSwappedAndFlushed() throws IOException {
+    void offHeapDatabaseSupportsSwapdbAndFlush() throws IOException {
         try (var node = TestServers.start("--databases", "1000")) {
             transcriptWith(node, """
                     > MSET a 1 b 2

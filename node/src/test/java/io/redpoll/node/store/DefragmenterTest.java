@@ -74,22 +74,22 @@ class DefragmenterTest {
             store.config.maxmemoryBytes(slab.exactUsedBytes() + (4 << 20));
             var defragmenter = defragmenter(store);
             defragmenter.wakeIfDue();
-            assertFalse(store.keyspace.isOverLimit(), "without eviction, writes would fail");
+            assertFalse(store.keyspace.isOverEvictionLimit(), "without eviction, writes would fail");
 
             store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
             defragmenter.wakeIfDue();
-            assertTrue(store.keyspace.isOverLimit());
+            assertTrue(store.keyspace.isOverEvictionLimit());
 
             run(defragmenter);
             defragmenter.wakeIfDue();
-            assertFalse(store.keyspace.isOverLimit());
+            assertFalse(store.keyspace.isOverEvictionLimit());
         }
     }
 
     /// At 1 % of a processor, a second of work would be followed by a pause of 99 s.
     @Test
     @Tag("slow")
-    void longWaitIsNotFollowedByLongPause() {
+    void longWaitDoesNotLengthenTheNextThrottlingPause() {
         try (var store = new TestStore(slab)) {
             for (int i = 0; i < 1000; i++) {
                 store.set("{a}" + i, "v".repeat(20_000));
@@ -161,7 +161,7 @@ class DefragmenterTest {
 
     @Test
     @Rotates
-    void largeCollectionsMoveWhileTheyChange() throws Exception {
+    void largeCollectionsAreDefragmentedWhileTheyChange() throws Exception {
         var random = new SplittableRandom(Seed.get());
         try (var store = new TestStore(slab)) {
             var scores = new HashMap<String, Double>();
@@ -236,7 +236,7 @@ class DefragmenterTest {
             var defragmenter = defragmenter(store);
             run(defragmenter);
 
-            assertTrue(snapshot.run());
+            assertTrue(snapshot.saveRemainingRecords());
             assertTrue(defragmenter.statistics().keysMoved() > 0);
             assertEquals(
                     expected.stream().sorted().toList(), saved.stream().sorted().toList());
@@ -289,9 +289,9 @@ class DefragmenterTest {
         store.test(name, key -> {
             var streams = store.access.streams();
             if (!streams.openForWrite(key)) {
-                streams.create();
+                streams.createEmptyStream();
                 streams.groups().create(store.slice("group"), StreamId.MIN, 0);
-                streams.producerIds().configure(0, 10_000);
+                streams.producerIds().setRetention(0, 10_000);
             }
             streams.append(new StreamId(number, 0), _ -> store.slice("x".repeat(60)), 0, 1);
             var group = streams.content().group(0);
@@ -310,7 +310,7 @@ class DefragmenterTest {
             var streams = store.access.streams();
             assertTrue(streams.open(key));
             for (var entries = streams.entries(StreamId.MIN, StreamId.MAX); entries.next(); ) {
-                found.add("entry " + entries.ms());
+                found.add("entry " + entries.idMs());
             }
             var group = streams.content().group(0);
             for (int i = -1; i < group.consumerCount(); i++) {
@@ -318,12 +318,12 @@ class DefragmenterTest {
                                 ? group.pendingEntries()
                                 : group.consumer(i).pendingEntries();
                         pending.next(); ) {
-                    found.add(
-                            pending.ms() + " " + pending.deliveredMs() + " " + TestStore.text(pending.consumerName()));
+                    found.add(pending.idMs() + " " + pending.deliveredAtMs() + " "
+                            + TestStore.text(pending.consumerName()));
                 }
             }
             var producers = Objects.requireNonNull(streams.content().producers());
-            for (int i = 0; i < producers.count(); i++) {
+            for (int i = 0; i < producers.producerCount(); i++) {
                 producers.forEachId(i, (producer, id, entry) -> {
                     assertEquals(entry, streams.producerIds().findEntryId(producer, id));
                     found.add(TestStore.text(producer) + " " + TestStore.text(id) + " " + entry);

@@ -105,7 +105,7 @@ final class EventTest {
         store.access.setReadCommand(true);
         store.get("k");
         hears("(keymiss k)");
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
     }
 
     @Test
@@ -118,7 +118,7 @@ final class EventTest {
         store.access.setReadsRemoveExpiredKeys(true);
         assertEquals(null, store.get("k"));
         hears("[EXPIRED k]");
-        assertEquals(0, store.keyspace.size(0));
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.keyspace.keyCount(0));
+        assertEquals(0, store.access.changeCount());
     }
 }

@@ -45,7 +45,7 @@ class EvictionTest {
         for (int i = 0; i < KEYS / 2; i++) {
             store.get(key(i));
         }
-        store.access.begin(0, store.nowMs);
+        store.access.beginCommand(0, store.nowMs);
         store.config.maxmemoryBytes(store.slab.exactUsedBytes() * 7 / 8);
     }
 
@@ -80,7 +80,7 @@ class EvictionTest {
 
         for (int i = 0; i < 100; i++) {
             store.set("{t}volatile" + i, "", expiresAtMs);
-            assertFalse(store.keyspace.evictExactly(store.access));
+            assertFalse(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
             assertEquals(0, store.keyspace.volatileKeyCount(0));
         }
     }
@@ -93,24 +93,24 @@ class EvictionTest {
         int slot = Slice.of("k").slot();
         store.keyspace.locks().forLongCommands().lock(slot);
         try {
-            assertFalse(store.keyspace.evictExactly(store.access));
-            assertEquals(slot, store.access.slotAwaitedByEviction());
+            assertFalse(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
+            assertEquals(slot, store.access.slotBlockingEviction());
         } finally {
             store.keyspace.locks().unlock(slot);
         }
     }
 
     @Test
-    void aSlotThatIsReleasedAfterTheLimitWasLiftedKeepsItsKeys() {
+    void slotUnlockedAfterMaxmemoryIsLiftedKeepsItsKeys() {
         store.config.evictionPolicy(EvictionPolicy.ALLKEYS_RANDOM);
         fill();
-        store.keyspace.retainSlots(slot -> {
+        store.keyspace.exemptSlotsFromRemoval(slot -> {
             store.config.maxmemoryBytes(0);
             return false;
         });
 
-        assertTrue(store.keyspace.evictExactly(store.access));
-        assertEquals(KEYS, store.keyspace.size(0));
+        assertTrue(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
+        assertEquals(KEYS, store.keyspace.keyCount(0));
     }
 
     private int lower() {
@@ -126,14 +126,14 @@ class EvictionTest {
         fill();
         store.config.maxmemoryBytes(0).evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
         assertTrue(store.keyspace.evict(store.access));
-        assertEquals(KEYS, store.keyspace.size(0));
+        assertEquals(KEYS, store.keyspace.keyCount(0));
     }
 
     /// Each search took 0.3 s when it counted all databases a thousand times.
     @Test
     @Timeout(30)
     @Rotates
-    void searchEndsSoonIfNoKeyExpires() {
+    void searchEndsSoonIfNoKeyHasAnExpiry() {
         for (int database = 0; database < 16; database++) {
             store.database = database;
             store.set("key", "expires", 2_000_000);
@@ -149,9 +149,9 @@ class EvictionTest {
     @Test
     void noEvictionPolicyRefusesWrites() {
         fill();
-        assertTrue(store.keyspace.isOverLimit());
+        assertTrue(store.keyspace.isOverEvictionLimit());
         assertFalse(store.keyspace.evict(store.access));
-        assertEquals(KEYS, store.keyspace.size(0));
+        assertEquals(KEYS, store.keyspace.keyCount(0));
     }
 
     @ParameterizedTest
@@ -159,9 +159,9 @@ class EvictionTest {
     void memoryComesBelowTheLimit(EvictionPolicy policy) {
         fill();
         store.config.evictionPolicy(policy);
-        assertTrue(store.keyspace.evictExactly(store.access));
-        assertFalse(store.keyspace.evictionLimit().isExceededExactly());
-        long left = store.keyspace.size(0);
+        assertTrue(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
+        assertFalse(store.keyspace.evictionLimit().isExceededByExactCount());
+        long left = store.keyspace.keyCount(0);
         assertTrue(left > KEYS * 8 / 10 && left < KEYS, "left " + left);
         if (policy.onlyVolatile()) {
             assertEquals(KEYS / 2, lower());
@@ -173,10 +173,11 @@ class EvictionTest {
         fill();
         store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU).evictionTenacity(0);
         int commands = 0;
-        while (store.keyspace.evictionLimit().isExceededExactly()) {
-            long before = store.keyspace.size(0);
+        while (store.keyspace.evictionLimit().isExceededByExactCount()) {
+            long before = store.keyspace.keyCount(0);
             assertTrue(store.keyspace.evict(store.access));
-            assertTrue(before - store.keyspace.size(0) <= 16, "of " + before + " left " + store.keyspace.size(0));
+            assertTrue(
+                    before - store.keyspace.keyCount(0) <= 16, "of " + before + " left " + store.keyspace.keyCount(0));
             commands++;
         }
         assertTrue(commands > 10, "done after " + commands);
@@ -193,8 +194,8 @@ class EvictionTest {
         for (int round = 0; round < 9; round++) {
             fill();
             store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
-            assertTrue(store.keyspace.evictExactly(store.access));
-            gone += KEYS - store.keyspace.size(0);
+            assertTrue(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
+            gone += KEYS - store.keyspace.keyCount(0);
             inUse += KEYS / 2 - lower();
             for (int i = 0; i < KEYS; i++) {
                 store.delete(key(i));
@@ -235,7 +236,7 @@ class EvictionTest {
     void keysThatExpireSoonestAreEvictedFirst() {
         fill();
         store.config.evictionPolicy(EvictionPolicy.VOLATILE_TTL);
-        assertTrue(store.keyspace.evictExactly(store.access));
+        assertTrue(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
         long last = 0;
         for (int i = KEYS - 1000; i < KEYS; i++) {
             last += store.get(key(i)) == null ? 0 : 1;
@@ -249,11 +250,11 @@ class EvictionTest {
         store.set("b", "1", 2_000_000);
         store.config.maxmemoryBytes(1).evictionPolicy(EvictionPolicy.VOLATILE_LRU);
         long before = store.slab.exactUsedBytes();
-        store.access.begin(0, store.nowMs);
+        store.access.beginCommand(0, store.nowMs);
         while (store.slab.usedBytes() == 0) {
             store.set("c" + before++, "1");
         }
-        assertFalse(store.keyspace.evictExactly(store.access));
+        assertFalse(store.keyspace.evictUntilStrictlyWithinLimit(store.access));
         assertNotNull(store.get("a"));
         assertEquals(0, store.keyspace.volatileKeyCount(0));
     }
@@ -269,7 +270,7 @@ class EvictionTest {
                 throw new AssertionError(e);
             }
         });
-        assertTrue(store.keyspace.isOverLimit());
+        assertTrue(store.keyspace.isOverEvictionLimit());
         end.countDown();
     }
 }

@@ -141,7 +141,7 @@ class FieldExpiryTest {
             var all = hashes.elements();
             assertEquals(hashes.count(), all.count());
             while (all.next()) {
-                content.put(TestStore.text(all.name()), TestStore.text(all.value()));
+                content.put(TestStore.text(all.elementName()), TestStore.text(all.fieldValue()));
             }
             assertEquals(hashes.count(), content.size());
             var scanned = new TreeMap<String, String>();
@@ -163,7 +163,7 @@ class FieldExpiryTest {
     private void sweep() {
         do {
             store.keyspace.runExpireCycle(store.access, store.nowMs);
-        } while (store.keyspace.isExpiryBehind(store.access));
+        } while (store.keyspace.hasExpiryBacklog(store.access));
     }
 
     @Test
@@ -256,11 +256,11 @@ class FieldExpiryTest {
         assertEquals(store.nowMs + 10, expiresAt("h", "a"));
         put("h", "a", "2");
         assertEquals(-1, expiresAt("h", "a"));
-        assertEquals(1, store.keyspace.fieldExpiryHashCount(0));
+        assertEquals(1, store.keyspace.hashesWithExpiringFields(0));
         replace("h", "b", "2");
         assertTrue(persist("h", "b"));
         assertFalse(persist("h", "b"));
-        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
+        assertEquals(0, store.keyspace.hashesWithExpiringFields(0));
         store.nowMs += 100;
         sweep();
         assertEquals(Map.of("a", "2", "b", "2"), content("h"));
@@ -297,7 +297,7 @@ class FieldExpiryTest {
             expireAt("{t}" + i, "goes", store.nowMs + 1 + i % 10);
         }
         put("large", "stays", "v");
-        assertEquals(1001, store.keyspace.fieldExpiryHashCount(0));
+        assertEquals(1001, store.keyspace.hashesWithExpiringFields(0));
         for (int tick = 1; tick <= 10; tick++) {
             told = 0;
             store.nowMs++;
@@ -306,8 +306,8 @@ class FieldExpiryTest {
         }
         assertEquals(Map.of("stays", "v"), content("large"));
         assertEquals(Map.of("stays", "v"), content("{t}17"));
-        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
-        assertEquals(1001, store.keyspace.size(0));
+        assertEquals(0, store.keyspace.hashesWithExpiringFields(0));
+        assertEquals(1001, store.keyspace.keyCount(0));
     }
 
     @Test
@@ -318,12 +318,12 @@ class FieldExpiryTest {
         }
         store.nowMs++;
         store.keyspace.runExpireCycle(store.access, store.nowMs);
-        assertTrue(store.keyspace.isExpiryBehind(store.access));
+        assertTrue(store.keyspace.hasExpiryBacklog(store.access));
         assertTrue(told >= 1000 && told < 2002, "removed at once: " + told);
         sweep();
         assertEquals(20_000, told);
-        assertEquals(0, store.keyspace.size(0));
-        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
+        assertEquals(0, store.keyspace.keyCount(0));
+        assertEquals(0, store.keyspace.hashesWithExpiringFields(0));
     }
 
     @Test
@@ -332,7 +332,7 @@ class FieldExpiryTest {
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 10);
         var target = Slice.of("copy");
-        store.access.begin(0, store.nowMs);
+        store.access.beginCommand(0, store.nowMs);
         store.keyspace.locks().lockAll();
         try {
             assertTrue(store.access.keys().copy(store.slice("h"), target, 1));
@@ -341,11 +341,11 @@ class FieldExpiryTest {
             store.keyspace.locks().unlockAll();
         }
         store.rename("h", "renamed");
-        assertEquals(2, store.keyspace.fieldExpiryHashCount(0));
-        assertEquals(1, store.keyspace.fieldExpiryHashCount(1));
-        store.access.begin(0, store.nowMs);
+        assertEquals(2, store.keyspace.hashesWithExpiringFields(0));
+        assertEquals(1, store.keyspace.hashesWithExpiringFields(1));
+        store.access.beginCommand(0, store.nowMs);
         store.keyspace.locks().lockAll();
-        store.access.keys().move(store.slice("renamed"), 2);
+        store.access.keys().moveToDatabase(store.slice("renamed"), 2);
         store.keyspace.swapDatabasesLocked(1, 3);
         store.keyspace.locks().unlockAll();
         store.nowMs += 10;
@@ -357,7 +357,7 @@ class FieldExpiryTest {
         store.database = 2;
         assertEquals(Map.of("b", "2"), content("renamed"));
         for (int database = 0; database < 4; database++) {
-            assertEquals(0, store.keyspace.fieldExpiryHashCount(database));
+            assertEquals(0, store.keyspace.hashesWithExpiringFields(database));
         }
     }
 
@@ -381,8 +381,8 @@ class FieldExpiryTest {
         assertEquals(List.of("h.a"), expired);
         store.nowMs += 10;
         sweep();
-        assertEquals(0, store.keyspace.size(0));
-        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
+        assertEquals(0, store.keyspace.keyCount(0));
+        assertEquals(0, store.keyspace.hashesWithExpiringFields(0));
         assertEquals(
                 2, expired.stream().filter(text -> text.startsWith("EXPIRED")).count());
     }
@@ -392,7 +392,7 @@ class FieldExpiryTest {
         put("h", "a", "1");
         expireAt("h", "a", store.nowMs + 10);
         store.keyspace.flush(0, () -> {});
-        assertEquals(0, store.keyspace.fieldExpiryHashCount(0));
+        assertEquals(0, store.keyspace.hashesWithExpiringFields(0));
         put("h", "a", "1");
         store.nowMs += 10;
         sweep();
@@ -427,7 +427,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void snapshotHasTheExpiryTimesOfItsStart() {
+    void snapshotHasFieldExpiriesAsOfItsStart() {
         put("h", "a", "1");
         put("h", "b", "2");
         expireAt("h", "a", store.nowMs + 10);
@@ -442,7 +442,7 @@ class FieldExpiryTest {
                     public void onCollection(
                             int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
                         while (value.next()) {
-                            seen.put(TestStore.text(value.name()), value.fieldExpiresAtMs());
+                            seen.put(TestStore.text(value.elementName()), value.fieldExpiresAtMs());
                         }
                     }
                 },
@@ -450,7 +450,7 @@ class FieldExpiryTest {
         store.nowMs += 10;
         sweep();
         assertEquals(Map.of("b", "2"), content("h"));
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
         assertEquals(Map.of("a", at, "b", Strings.NO_EXPIRY), seen);
     }
 
@@ -507,13 +507,13 @@ class FieldExpiryTest {
         sweep();
         model.forEach((key, hash) -> assertEquals(values(hash), content(key)));
         assertEquals(
-                model.values().stream().filter(hash -> !values(hash).isEmpty()).count(), store.keyspace.size(0));
+                model.values().stream().filter(hash -> !values(hash).isEmpty()).count(), store.keyspace.keyCount(0));
         assertEquals(
                 model.values().stream()
                         .filter(hash -> hash.values().stream()
                                 .anyMatch(timed -> timed.at != Strings.NO_EXPIRY && timed.isThere(store.nowMs)))
                         .count(),
-                store.keyspace.fieldExpiryHashCount(0));
+                store.keyspace.hashesWithExpiringFields(0));
     }
 
     private long expected(@Nullable Timed timed) {
@@ -551,7 +551,7 @@ class FieldExpiryTest {
     }
 
     @Test
-    void longKeyLimitsTheFieldBatchesPerExpireCycle() {
+    void expireCycleRemovesFewerFieldsIfTheKeyIsLong() {
         var key = "k".repeat(1 << 20);
         for (int i = 0; i < 3; i++) {
             var field = "f".repeat(65_535) + i;
@@ -563,7 +563,7 @@ class FieldExpiryTest {
         store.keyspace.runExpireCycle(store.access, store.nowMs + 1);
 
         assertEquals(2, content(key).size());
-        assertTrue(store.keyspace.isExpiryBehind(store.access));
+        assertTrue(store.keyspace.hasExpiryBacklog(store.access));
     }
 
     @Test

@@ -44,7 +44,7 @@ class HashesTest {
     }
 
     @Test
-    void largeHashIsATableWhateverIsConfigured() {
+    void largeHashIsAHashtableRegardlessOfConfiguration() {
         store.limits("hash-max-listpack-value", 1 << 30);
 
         put("k", "f", "v".repeat(600_000));
@@ -70,7 +70,7 @@ class HashesTest {
             hashes.open(slice);
             var all = hashes.elements();
             all.next();
-            return all.name().address();
+            return all.elementName().address();
         });
     }
 
@@ -84,7 +84,7 @@ class HashesTest {
             var all = hashes.elements();
             assertEquals(hashes.count(), all.count());
             while (all.next()) {
-                content.put(TestStore.text(all.name()), TestStore.text(all.value()));
+                content.put(TestStore.text(all.elementName()), TestStore.text(all.fieldValue()));
             }
             var scanned = new TreeMap<String, String>();
             long cursor = 0;

@@ -28,11 +28,11 @@ class HyperLogLogsTest {
 
     private boolean add(String key, String... elements) {
         return store.test(key, slice -> {
-            sketches.open(slice);
+            sketches.openForAdding(slice);
             for (var element : elements) {
                 sketches.add(Slice.of(element));
             }
-            return sketches.close(slice);
+            return sketches.finishAdding(slice);
         });
     }
 
@@ -47,9 +47,9 @@ class HyperLogLogsTest {
     @Test
     void creatingAnEmptySketchIsAChange() {
         assertTrue(add("k"));
-        assertEquals(1, store.access.changes());
+        assertEquals(1, store.access.changeCount());
         assertEquals(0, count("k"));
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
         assertEquals(0, count("missing"));
     }
 
@@ -57,7 +57,7 @@ class HyperLogLogsTest {
     void addingAKnownElementChangesNothing() {
         assertTrue(add("k", "a", "b", "c"));
         assertFalse(add("k", "a", "b", "c"));
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
         assertEquals(3, count("k"));
     }
 
@@ -73,7 +73,7 @@ class HyperLogLogsTest {
         assertTrue(added > 20, "dense after " + added);
         assertEquals(added, count("k"));
         assertEquals(2_000_000, store.expiresAt("k"));
-        assertFalse(store.test("k", sketches::toDense));
+        assertFalse(store.test("k", sketches::convertToDense));
     }
 
     /// Both encodings have the same registers, whatever was added.
@@ -84,7 +84,7 @@ class HyperLogLogsTest {
         var random = new SplittableRandom(Seed.of(seed));
         sparseBytesMax(1 << 20);
         add("dense");
-        assertTrue(store.test("dense", sketches::toDense));
+        assertTrue(store.test("dense", sketches::convertToDense));
         add("sparse");
         for (int i = 0; i < 6000; i++) {
             var element = Long.toString(random.nextLong());
@@ -95,8 +95,8 @@ class HyperLogLogsTest {
         }
         assertFalse(store.test("sparse", sketches::isDense));
         assertEquals(6000, (double) count("dense"), 6000 * 0.05);
-        store.test("sparse", sketches::toDense);
-        for (int i = 0; i < HyperLogLogSketch.REGISTERS; i++) {
+        store.test("sparse", sketches::convertToDense);
+        for (int i = 0; i < HyperLogLogSketch.REGISTER_COUNT; i++) {
             int index = i;
             assertEquals(
                     store.<Integer>with("dense", key -> sketches.denseRegister(key, index)),
@@ -129,7 +129,7 @@ class HyperLogLogsTest {
                 before = store.get("k");
                 count("k");
             } catch (InvalidHyperLogLogException e) {
-                assertEquals(0, store.access.changes());
+                assertEquals(0, store.access.changeCount());
                 assertEquals(before, store.get("k"));
             }
         }

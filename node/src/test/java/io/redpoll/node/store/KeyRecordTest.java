@@ -14,10 +14,10 @@ class KeyRecordTest {
         try (var arena = Arena.ofConfined()) {
             long record = arena.allocate(200_000).address();
             long zeros = arena.allocate(200_000).address();
-            KeyRecord.write(record, 0, KeyRecord.optionsFor(length, 0, false, false), length, 0, 0, 0, 0);
+            KeyRecord.writeMetadata(record, 0, KeyRecord.layoutFlagsFor(length, 0, false, false), length, 0, 0, 0, 0);
 
-            assertTrue(KeyRecord.hasKey(record, zeros, length));
-            assertFalse(KeyRecord.hasKey(record, zeros, length + 65_536));
+            assertTrue(KeyRecord.keyEquals(record, zeros, length));
+            assertFalse(KeyRecord.keyEquals(record, zeros, length + 65_536));
         }
     }
 }

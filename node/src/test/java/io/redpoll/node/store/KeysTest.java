@@ -30,9 +30,9 @@ class KeysTest {
         store.set("k", "v");
         assertTrue(store.test("k", keys::exists));
         assertTrue(store.delete("k"));
-        assertEquals(1, store.access.changes());
+        assertEquals(1, store.access.changeCount());
         assertFalse(store.test("k", keys::exists));
-        assertEquals(0, store.keyspace.size(0));
+        assertEquals(0, store.keyspace.keyCount(0));
     }
 
     @Test
@@ -68,11 +68,11 @@ class KeysTest {
         assertNull(store.get("a"));
         assertEquals("1", store.get("b"));
         assertEquals(2_000_000, store.expiresAt("b"));
-        assertEquals(1, store.keyspace.size(0));
+        assertEquals(1, store.keyspace.keyCount(0));
         assertEquals(1, store.keyspace.volatileKeyCount(0));
         assertFalse(store.rename("a", "b"));
         assertTrue(store.rename("b", "b"));
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
     }
 
     @Test
@@ -84,7 +84,7 @@ class KeysTest {
             assertTrue(store.rename("{t}" + i, "{t}" + (i + 1500)));
             assertEquals("" + i % 1500, store.get("{t}" + (i + 1500)));
         }
-        assertEquals(1500, store.keyspace.size(0));
+        assertEquals(1500, store.keyspace.keyCount(0));
     }
 
     @Test
@@ -112,7 +112,7 @@ class KeysTest {
         store.config.evictionPolicy(EvictionPolicy.ALLKEYS_LFU);
         store.set("l", "v");
         store.nowMs -= 3_600_000;
-        assertEquals(5, (long) store.with("l", keys::frequency));
+        assertEquals(5, (long) store.with("l", keys::lfuCounter));
     }
 
     @Test
@@ -138,8 +138,8 @@ class KeysTest {
         store.set("k", "3");
         store.database = 0;
         assertEquals("0", store.get("k"));
-        assertEquals(1, store.keyspace.size(3));
-        assertEquals(0, store.keyspace.size(1));
+        assertEquals(1, store.keyspace.keyCount(3));
+        assertEquals(0, store.keyspace.keyCount(1));
     }
 
     @Test
@@ -177,8 +177,8 @@ class KeysTest {
         store.set("k", "1", store.nowMs + 1);
         store.nowMs += 1;
         assertFalse(store.delete("k"));
-        assertEquals(0, store.access.changes());
-        assertEquals(0, store.keyspace.size(0));
+        assertEquals(0, store.access.changeCount());
+        assertEquals(0, store.keyspace.keyCount(0));
     }
 
     @Test
@@ -189,7 +189,7 @@ class KeysTest {
         }
         store.set("gone", "v", store.nowMs + 1);
         store.nowMs += 1;
-        store.access.begin(0, store.nowMs);
+        store.access.beginCommand(0, store.nowMs);
         var drawn = new HashMap<String, Integer>();
         for (int i = 0; i < 2000; i++) {
             assertTrue(keys.visitRandomKey((key, type) -> drawn.merge(TestStore.text(key), 1, Integer::sum)));
@@ -210,7 +210,7 @@ class KeysTest {
         keys.visitKeysInSlot(slot, 6000, (key, type) -> assertTrue(seen.add(TestStore.text(key))));
         assertEquals(expected, seen);
         assertEquals(5000, keys.countInSlot(slot));
-        assertEquals(5000, store.keyspace.size(0, slot));
+        assertEquals(5000, store.keyspace.keyCount(0, slot));
         var some = new ArrayList<String>();
         assertEquals(7, keys.visitKeysInSlot(slot, 7, (key, type) -> some.add(TestStore.text(key))));
         assertEquals(7, some.size());

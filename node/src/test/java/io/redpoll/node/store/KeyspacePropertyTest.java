@@ -46,7 +46,7 @@ class KeyspacePropertyTest {
     }
 
     @RepeatedTest(40)
-    void behavesAsAMap(RepetitionInfo repetition) {
+    void keyspaceBehavesLikeAMap(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         int keyCount = count(repetition, random, 4000);
         var model = new Model();
@@ -57,7 +57,7 @@ class KeyspacePropertyTest {
             assertEquals(model.content(store.nowMs), store.content());
             long live = model.content(store.nowMs).size();
             store.keyspace.runExpireCycle(store.access, store.nowMs);
-            assertEquals(live, store.keyspace.size(0));
+            assertEquals(live, store.keyspace.keyCount(0));
             assertEquals(
                     model.content(store.nowMs).keySet().stream()
                             .filter(key -> store.expiresAt(key) >= 0)
@@ -144,7 +144,7 @@ class KeyspacePropertyTest {
             var seen = new HashSet<String>();
             long cursor = 0;
             do {
-                store.access.begin(0, store.nowMs);
+                store.access.beginCommand(0, store.nowMs);
                 cursor = store.access.keys().scan(cursor, 1 + random.nextInt(50), (key, type) -> {
                     var name = TestStore.text(key);
                     if (name.startsWith("{s}c")) {
@@ -198,7 +198,7 @@ class KeyspacePropertyTest {
                 step(random, model, store, key(random, keyCount));
             }
             var complete = new boolean[1];
-            var walker = Thread.ofPlatform().start(() -> complete[0] = snapshot.run());
+            var walker = Thread.ofPlatform().start(() -> complete[0] = snapshot.saveRemainingRecords());
             for (int i = 0; i < 2000; i++) {
                 step(random, model, store, key(random, keyCount));
             }
@@ -241,7 +241,7 @@ class KeyspacePropertyTest {
             };
 
             change.run();
-            assertTrue(snapshot.run(change));
+            assertTrue(snapshot.saveRemainingRecords(change));
 
             assertEquals(expected, received);
         }

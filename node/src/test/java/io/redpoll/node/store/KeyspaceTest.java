@@ -33,7 +33,7 @@ class KeyspaceTest {
         assertEquals(
                 1,
                 store.keyspace.flush(0, () -> assertTrue(store.keyspace.locks().isLocked(0))));
-        assertEquals(0, store.keyspace.size(0));
+        assertEquals(0, store.keyspace.keyCount(0));
         assertEquals(0, store.keyspace.volatileKeyCount(0));
         assertEquals("1", store.get("b"));
         assertEquals(1, store.keyspace.flush(Keyspace.ALL_DATABASES, () -> {}));
@@ -45,15 +45,15 @@ class KeyspaceTest {
         store.set("old", "1");
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
         var access = other.openAccess();
-        access.begin(2, store.nowMs);
+        access.beginCommand(2, store.nowMs);
         access.strings().set(Slice.of("new"), Slice.of("2"), 2_000_000);
         store.keyspace.replaceContentFrom(other, () -> {});
         access.close();
         store.database = 2;
         assertEquals("2", store.get("new"));
         assertEquals(1, store.keyspace.volatileKeyCount(2));
-        assertEquals(0, store.keyspace.size(0));
-        assertEquals(0, other.size(2));
+        assertEquals(0, store.keyspace.keyCount(0));
+        assertEquals(0, other.keyCount(2));
         other.close();
     }
 
@@ -87,15 +87,15 @@ class KeyspaceTest {
         var other = new Keyspace(new KeyspaceConfig(), store.slab, () -> store.nowMs);
         var access = other.openAccess();
         other.beginSnapshot((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
-                .run();
-        access.begin(0, store.nowMs);
+                .saveRemainingRecords();
+        access.beginCommand(0, store.nowMs);
         access.strings().set(Slice.of("new"), Slice.of("2"), Strings.NO_EXPIRY);
         store.keyspace.replaceContentFrom(other, () -> {});
         var received = new ArrayList<String>();
         var snapshot = store.keyspace.beginSnapshot(
                 (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> received.add(TestStore.text(key)),
                 () -> {});
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
         assertEquals(List.of("new"), received);
         other.close();
     }
@@ -109,10 +109,10 @@ class KeyspaceTest {
                 IllegalStateException.class,
                 () -> store.keyspace.beginSnapshot(
                         (TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {}));
-        assertTrue(snapshot.run());
+        assertTrue(snapshot.saveRemainingRecords());
         assertTrue(store.keyspace
                 .beginSnapshot((TestStore.OfStrings) (database, key, value, expiresAtMs, mark) -> {}, () -> {})
-                .run());
+                .saveRemainingRecords());
     }
 
     @Test
@@ -124,7 +124,7 @@ class KeyspaceTest {
                 () -> {});
         store.keyspace.flush(Keyspace.ALL_DATABASES, () -> {});
         store.set("a", "2");
-        assertFalse(snapshot.run());
+        assertFalse(snapshot.saveRemainingRecords());
         assertEquals(0, received.get());
         store.delete("a");
     }
@@ -139,7 +139,7 @@ class KeyspaceTest {
 
         store.keyspace.flush(0, () -> {});
 
-        assertFalse(snapshot.run());
+        assertFalse(snapshot.saveRemainingRecords());
     }
 
     @Test
@@ -205,7 +205,7 @@ class KeyspaceTest {
                 }
                 for (int round = 0; round < 20; round++) {
                     for (var key : slices) {
-                        access.begin(0, 1_000_000);
+                        access.beginCommand(0, 1_000_000);
                         store.keyspace.locks().lock(slot);
                         access.strings().set(key, key, Strings.NO_EXPIRY);
                         store.keyspace.locks().unlock(slot);
@@ -227,7 +227,7 @@ class KeyspaceTest {
             thread.join();
         }
         assertEquals(0, failures.get());
-        assertEquals(0, store.keyspace.size(0));
+        assertEquals(0, store.keyspace.keyCount(0));
     }
 
     /// The memory of five million keys of 16 bytes with values of 16 bytes, computed from every 64th slot.

@@ -111,14 +111,14 @@ class ListsTest {
             }
             var all = lists.elementsFrom(0);
             do {
-                content.add(TestStore.text(all.name()));
+                content.add(TestStore.text(all.elementName()));
             } while (all.next());
             assertEquals(lists.count(), content.size());
             for (int i = 0; i < content.size(); i += 1 + content.size() / 50) {
                 assertEquals(content.get(i), TestStore.text(Objects.requireNonNull(lists.get(i))));
                 assertEquals(content.get(i), TestStore.text(Objects.requireNonNull(lists.get(i - content.size()))));
                 assertEquals(
-                        content.get(i), TestStore.text(lists.elementsFrom(i).name()));
+                        content.get(i), TestStore.text(lists.elementsFrom(i).elementName()));
             }
             assertNull(lists.get(content.size()));
             assertNull(lists.get(-content.size() - 1));
@@ -199,7 +199,7 @@ class ListsTest {
 
     @RepeatedTest(40)
     @Needs(TIME)
-    void behavesLikeJavaLists(RepetitionInfo repetition) {
+    void listsBehaveLikeJavaLists(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits("list-max-listpack-size", random.nextInt(4) == 0 ? -1 : 1 + random.nextInt(20));
         var model = new HashMap<String, List<String>>();
@@ -276,9 +276,10 @@ class ListsTest {
 
     private void move(String from, boolean fromHead, String to, boolean toHead, Map<String, List<String>> model) {
         var shown = new ArrayList<String>();
-        store.access.begin(0, store.nowMs);
+        store.access.beginCommand(0, store.nowMs);
         store.keyspace.locks().lockAll();
-        lists.move(store.slice(from), fromHead, store.slice(to), toHead, value -> shown.add(TestStore.text(value)));
+        lists.moveElement(
+                store.slice(from), fromHead, store.slice(to), toHead, value -> shown.add(TestStore.text(value)));
         store.keyspace.locks().unlockAll();
         var source = Objects.requireNonNull(model.get(from));
         var value = source.remove(fromHead ? 0 : source.size() - 1);
@@ -291,7 +292,7 @@ class ListsTest {
         var from = "k" + random.nextInt(KEYS);
         var to = "k" + random.nextInt(KEYS);
         if (!from.equals(to) && !Objects.requireNonNull(model.get(from)).isEmpty()) {
-            store.access.begin(0, store.nowMs);
+            store.access.beginCommand(0, store.nowMs);
             store.keyspace.locks().lockAll();
             assertTrue(store.access.keys().copy(store.slice(from), store.slice(to), 0));
             store.keyspace.locks().unlockAll();

@@ -61,7 +61,7 @@ class SetsTest {
             var all = sets.elements();
             assertEquals(sets.count(), all.count());
             while (all.next()) {
-                assertTrue(content.add(TestStore.text(all.name())));
+                assertTrue(content.add(TestStore.text(all.elementName())));
             }
             var scanned = new TreeSet<String>();
             long cursor = 0;
@@ -85,7 +85,7 @@ class SetsTest {
         store.with("s", slice -> {
             sets.open(slice);
             for (var all = sets.elements(); all.next(); ) {
-                inOrder.append(all.name()).append(' ');
+                inOrder.append(all.elementName()).append(' ');
             }
             return 0;
         });
@@ -97,7 +97,7 @@ class SetsTest {
         for (int size : new int[] {0, 1, 100, 1000, 5000}) {
             store.set("d", "a string");
             store.with("d", slice -> {
-                try (var built = store.access.setBuilder().begin()) {
+                try (var built = store.access.setBuilder().startEmpty()) {
                     for (int i = 0; i < size; i++) {
                         assertTrue(built.add(Slice.of("m" + i)));
                         assertFalse(built.add(Slice.of("m" + i)));
@@ -113,7 +113,7 @@ class SetsTest {
 
     /// A client can find such members by the order of SSCAN.
     @Test
-    void directoryForSimilarHashesIsCountedAndFreed() {
+    void hashDirectoryGrownByCollisionsIsCountedAndFreed() {
         int sharedBits = 12;
         var text = Slice.of("8 digits");
         var members = IntStream.iterate(10_000_000, i -> i + 1)
@@ -155,7 +155,7 @@ class SetsTest {
     }
 
     @RepeatedTest(40)
-    void behavesLikeJavaSets(RepetitionInfo repetition) {
+    void setsBehaveLikeJavaSets(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         store.limits(
                 "set-max-intset-entries", random.nextInt(40),

@@ -132,7 +132,7 @@ class SortedSetsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16})
-    void behavesAsASortedMap(int round) {
+    void sortedSetBehavesLikeASortedMap(int round) {
         var random = new SplittableRandom(Seed.of(round));
         limits(random.nextInt(60), 1 + random.nextInt(30));
         for (int i = 0; i < 2500; i++) {
@@ -187,7 +187,7 @@ class SortedSetsTest {
 
     @ParameterizedTest
     @ValueSource(ints = {0, 128})
-    void membersWithEqualScoresAreCountedByName(int packedEntries) {
+    void membersWithEqualScoresAreCountedLexicographically(int packedEntries) {
         limits(packedEntries, 64);
         for (int i = 0; i < 100; i++) {
             put("k", String.format("%02d", i), 7);
@@ -232,7 +232,7 @@ class SortedSetsTest {
                     modelOf("d").put("m" + i, (double) (i % 7));
                 }
                 result.sort();
-                assertEquals(size, result.store(slice, Event.ZUNIONSTORE));
+                assertEquals(size, result.storeAt(slice, Event.ZUNIONSTORE));
             }
             return 0;
         });
@@ -267,12 +267,12 @@ class SortedSetsTest {
                 return 0;
             });
         }
-        store.access.begin(0, store.nowMs);
+        store.access.beginCommand(0, store.nowMs);
         store.keyspace.locks().lockAll();
         try {
             var sources = sets.beginSources();
             for (var key : List.of("large", "small", "set", "numbers", "nothing")) {
-                sources.add(store.slice(key), false);
+                sources.addSource(store.slice(key), false);
             }
             assertEquals(5, sources.sourceCount());
             assertEquals(300, sources.memberCount(0));

@@ -127,7 +127,7 @@ class StreamGrowthTest {
             for (int earlier = 0; earlier <= at; earlier++) {
                 for (int i = 1; earlier + runs.get(earlier).deletedAfter == at && i <= runs.get(earlier).entries; i++) {
                     var id = new StreamId(earlier, i);
-                    assertTrue(store.test(key, slice -> streams.openForWrite(slice) && streams.delete(id)));
+                    assertTrue(store.test(key, slice -> streams.openForWrite(slice) && streams.deleteEntry(id)));
                 }
             }
         }
@@ -137,7 +137,7 @@ class StreamGrowthTest {
     private void append(String key, StreamId id, Run run) {
         store.test(key, slice -> {
             if (!streams.openForWrite(slice)) {
-                streams.create();
+                streams.createEmptyStream();
             }
             streams.append(id, i -> new Slice().point(TEXT.address(), i == 0 ? run.nameBytes : run.valueBytes), 0, 1);
             return true;
@@ -151,7 +151,7 @@ class StreamGrowthTest {
             assertTrue(streams.open(slice));
             for (var entries = streams.content().entries(); entries.next() && entries.nextField(); ) {
                 shown.add(entries.id() + " " + entries.fieldName().length() + " "
-                        + entries.value().length());
+                        + entries.fieldValue().length());
             }
             return store.access.keys().delete(slice);
         });

@@ -81,7 +81,7 @@ class StreamsTest {
     private void append(String key, StreamId id, String... words) {
         store.test(key, slice -> {
             if (!streams.openForWrite(slice)) {
-                streams.create();
+                streams.createEmptyStream();
             }
             var slices = new Slice[words.length];
             for (int i = 0; i < words.length; i++) {
@@ -95,7 +95,7 @@ class StreamsTest {
 
     private boolean delete(String key, StreamId id) {
         return store.test(key, slice -> {
-            boolean deleted = streams.openForWrite(slice) && streams.delete(id);
+            boolean deleted = streams.openForWrite(slice) && streams.deleteEntry(id);
             streams.finishChanges(Event.XDEL);
             return deleted;
         });
@@ -125,7 +125,7 @@ class StreamsTest {
             var words = new ArrayList<String>();
             while (entries.nextField()) {
                 words.add(TestStore.text(entries.fieldName()));
-                words.add(TestStore.text(entries.value()));
+                words.add(TestStore.text(entries.fieldValue()));
             }
             assertEquals(2 * entries.fieldCount(), words.size());
             shown.put(entries.id(), words);
@@ -211,7 +211,7 @@ class StreamsTest {
             pending.put(
                     entries.id(),
                     new Pending(
-                            TestStore.text(entries.consumerName()), entries.deliveredMs(), entries.deliveryCount()));
+                            TestStore.text(entries.consumerName()), entries.deliveredAtMs(), entries.deliveryCount()));
         }
         return pending;
     }
@@ -299,7 +299,7 @@ class StreamsTest {
     @ParameterizedTest
     @MethodSource("seeds")
     @Needs(TIME)
-    void behavesAsAMapOfMaps(int round) {
+    void streamBehavesLikeAMapOfMaps(int round) {
         var random = new SplittableRandom(Seed.of(round));
         limits(random.nextInt(3) == 0 ? 4096 : random.nextInt(200), random.nextInt(12));
         var models = new HashMap<String, Model>();
@@ -361,7 +361,7 @@ class StreamsTest {
                 slots.lockAll();
                 boolean copied;
                 try {
-                    store.access.begin(0, store.nowMs);
+                    store.access.beginCommand(0, store.nowMs);
                     copied = store.access.keys().copy(store.slice(key), target, 0);
                 } finally {
                     slots.unlockAll();

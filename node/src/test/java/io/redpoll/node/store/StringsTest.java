@@ -21,7 +21,7 @@ class StringsTest {
     @Test
     void missingKeyIsNull() {
         assertNull(store.get("a"));
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
     }
 
     @Test
@@ -29,7 +29,7 @@ class StringsTest {
         for (int length = 0; length < 2000; length++) {
             var value = "x".repeat(length);
             store.set("k", value);
-            assertEquals(1, store.access.changes());
+            assertEquals(1, store.access.changeCount());
             assertEquals(value, store.get("k"));
         }
     }
@@ -61,10 +61,10 @@ class StringsTest {
     void setWithAPastExpiryDeletesTheKey() {
         store.set("k", "1");
         store.set("k", "2", store.nowMs);
-        assertEquals(1, store.access.changes());
+        assertEquals(1, store.access.changeCount());
         assertNull(store.get("k"));
         store.set("k", "2", store.nowMs);
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
     }
 
     @Test
@@ -74,7 +74,7 @@ class StringsTest {
         assertEquals("1", store.get("k"));
         store.nowMs += 1;
         assertNull(store.get("k"));
-        assertEquals(1, store.keyspace.size(0));
+        assertEquals(1, store.keyspace.keyCount(0));
     }
 
     @Test
@@ -117,7 +117,7 @@ class StringsTest {
         assertThrows(NotAnIntegerException.class, () -> store.with("n", key -> strings.increment(key, 1)));
         store.set("n", "" + Long.MAX_VALUE);
         assertThrows(OverflowException.class, () -> store.with("n", key -> strings.increment(key, 1)));
-        assertEquals(0, store.access.changes());
+        assertEquals(0, store.access.changeCount());
         assertEquals("" + Long.MAX_VALUE, store.get("n"));
     }
 
@@ -136,18 +136,18 @@ class StringsTest {
     @Test
     void valueCannotExceedTheMaximumLength() {
         store.set("k", "v");
-        store.access.begin(0, 1_000_000);
+        store.access.beginCommand(0, 1_000_000);
         strings.append(Slice.of("k"), Slice.of("x".repeat(300)));
         strings.append(Slice.of("k"), Slice.of("x".repeat(300))); // has free room now
         var before = store.get("k");
         for (long offset : new long[] {Slice.VALUE_BYTES_MAX, Integer.MAX_VALUE, 1L << 32, (1L << 62)}) {
-            store.access.begin(0, 1_000_000);
+            store.access.beginCommand(0, 1_000_000);
             assertThrows(ValueTooLongException.class, () -> strings.setRange(Slice.of("k"), offset, Slice.of("x")));
             assertThrows(ValueTooLongException.class, () -> strings.setRange(Slice.of("n"), offset, Slice.of("x")));
             assertThrows(
                     ValueTooLongException.class,
                     () -> store.access.bitmaps().setBit(Slice.of("k"), Math.min(offset, 1L << 59) << 3, 1));
-            assertEquals(0, store.access.changes());
+            assertEquals(0, store.access.changeCount());
             assertEquals(before, store.get("k"));
             assertNull(store.get("n"));
         }

@@ -59,7 +59,7 @@ class SwapTest {
 
     @Test
     @Rotates
-    void scriptDoesNotKeepItsSlotsAtTheMemoryLimit() throws Exception {
+    void scriptReleasesItsSlotLocksAtTheMemoryLimit() throws Exception {
         runInProcess("script");
     }
 

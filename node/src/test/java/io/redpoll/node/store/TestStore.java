@@ -80,7 +80,7 @@ final class TestStore implements AutoCloseable {
 
     <T extends @Nullable Object> T with(String key, Work<T> work) {
         var slice = slice(key);
-        access.begin(database, nowMs);
+        access.beginCommand(database, nowMs);
         keyspace.locks().lock(slice.slot());
         try {
             return work.run(slice);
@@ -123,7 +123,7 @@ final class TestStore implements AutoCloseable {
     boolean rename(String from, String to) {
         var source = slice(from);
         var target = slice(to);
-        access.begin(database, nowMs);
+        access.beginCommand(database, nowMs);
         int low = Math.min(source.slot(), target.slot());
         int high = Math.max(source.slot(), target.slot());
         keyspace.locks().lock(low);
@@ -143,7 +143,7 @@ final class TestStore implements AutoCloseable {
     /// All existing keys with their values.
     Map<String, String> content() {
         var content = new TreeMap<String, String>();
-        access.begin(database, nowMs);
+        access.beginCommand(database, nowMs);
         long cursor = 0;
         do {
             cursor = access.keys().scan(cursor, 10, (key, type) -> content.put(text(key), ""));

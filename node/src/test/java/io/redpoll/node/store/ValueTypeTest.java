@@ -102,8 +102,8 @@ class ValueTypeTest {
     }
 
     @Test
-    void everyTypeHasASample() {
-        var types = IntStream.range(0, 16).mapToObj(Type::of).filter(Objects::nonNull);
+    void everyTypeHasATestSample() {
+        var types = IntStream.range(0, 16).mapToObj(Type::ofCode).filter(Objects::nonNull);
         assertEquals(
                 types.map(ValueType::name).collect(Collectors.toSet()),
                 Stream.of(Sample.values()).map(sample -> sample.type).collect(Collectors.toSet()));

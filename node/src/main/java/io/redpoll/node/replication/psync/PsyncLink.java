@@ -429,7 +429,7 @@ final class PsyncLink implements MasterLink {
 
     private static boolean hasKeys(Keyspace keyspace) {
         for (int database = 0; database < keyspace.databaseCount(); database++) {
-            if (keyspace.size(database) > 0) {
+            if (keyspace.keyCount(database) > 0) {
                 return true;
             }
         }
@@ -473,7 +473,7 @@ final class PsyncLink implements MasterLink {
 
     /// Runs the complete commands, and returns their size.
     private long applyBuffer() throws InterruptedException {
-        LoadLimit.requireReplicaRoom(
+        LoadLimit.requireRoomForMasterData(
                 2 * applier.openTransactionBytes()); // EXEC copies them to its record and to the journal
         var limit = data.keyspace().loadLimit();
         limit.beginReplication();

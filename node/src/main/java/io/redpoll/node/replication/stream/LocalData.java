@@ -26,7 +26,7 @@ public record LocalData(
     public long keyCount() {
         long keys = 0;
         for (int database = 0; database < keyspace().databaseCount(); database++) {
-            keys += keyspace().size(database);
+            keys += keyspace().keyCount(database);
         }
         return keys;
     }

@@ -50,7 +50,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
         }
         if (size > RETAINED_CAPACITY_BYTES) {
             reservationForCopies.growTo(2L * size); // in the journal and in the data
-            LoadLimit.requireReplicaRoom(size); // it is copied when the buffer grows, and when it is applied
+            LoadLimit.requireRoomForMasterData(size); // it is copied when the buffer grows, and when it is applied
         }
         buffer = GrowingBuffers.makeRoom(buffer, length);
         buffer.writerIndex(size + length);

@@ -113,7 +113,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         }
         checkFrames(buffer.address(), buffer.size());
         throttle.awaitRoom(2L * buffer.size()); // for the journal and for the data
-        LoadLimit.requireReplicaRoom(2L * buffer.size());
+        LoadLimit.requireRoomForMasterData(2L * buffer.size());
         data.journal().requireEndsAt(offset);
         applyAndAppend(offset);
     }

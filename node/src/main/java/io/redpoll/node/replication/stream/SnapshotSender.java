@@ -48,7 +48,7 @@ record SnapshotSender(LocalData data, SnapshotStarter snapshots, Feed feed, Grpc
             encoder.writeLibraries(data.recovery().libraries().texts());
         });
         long start = feed.beginSnapshot();
-        boolean isComplete = snapshot.run(() -> sendBufferedBytes(snapshot, encoder, BATCH_BYTES));
+        boolean isComplete = snapshot.saveRemainingRecords(() -> sendBufferedBytes(snapshot, encoder, BATCH_BYTES));
         sendBufferedBytes(snapshot, encoder, 1);
         if (!isComplete || encoder.isOverrun() || feed.hasEnded()) {
             feed.disconnect("the snapshot was cancelled");

@@ -83,12 +83,12 @@ public final class Listpack {
 
     /// The last entry, or 0.
     public static long last(long listpack) {
-        return isEmpty(listpack) ? 0 : entryEndingAt(end(listpack));
+        return isEmpty(listpack) ? 0 : entryEndingAt(entriesEndAddress(listpack));
     }
 
     /// The next entry, or 0 at the end.
     public static long next(long entry) {
-        return entryOrZero(entry + bytesOf(entry));
+        return entryOrZero(entry + storedEntryBytes(entry));
     }
 
     /// The previous entry, or 0 if there is none.
@@ -97,12 +97,12 @@ public final class Listpack {
     }
 
     /// The address after the last entry.
-    public static long end(long listpack) {
+    public static long entriesEndAddress(long listpack) {
         return listpack + bytes(listpack) - 1;
     }
 
     /// The address of the first entry, or of the place for it if there is none yet.
-    public static long start(long listpack) {
+    public static long entriesStartAddress(long listpack) {
         return listpack + HEADER_BYTES;
     }
 
@@ -151,12 +151,12 @@ public final class Listpack {
     }
 
     /// Size of an entry in bytes, including the reverse length.
-    public static int bytesOf(long entry) {
-        int body = bodyBytes(entry);
+    public static int storedEntryBytes(long entry) {
+        int body = entryBodyBytes(entry);
         return body + BackLength.bytes(body);
     }
 
-    private static int bodyBytes(long entry) {
+    private static int entryBodyBytes(long entry) {
         int encoding = Memory.getByte(entry) & 0xff;
         if (encoding < 0x80) {
             return 1;
@@ -224,12 +224,13 @@ public final class Listpack {
         return encoding < 0xf0 ? ((encoding & 15) << 8) | (Memory.getByte(entry + 1) & 0xff) : Memory.getInt(entry + 1);
     }
 
-    public static boolean equals(long entry, Slice value) {
+    public static boolean entryEquals(long entry, Slice value) {
         if (isNumber(entry)) {
             return value.isLong() && value.toLong() == number(entry);
         }
         int length = textLength(entry);
-        return length == value.length() && Memory.equal(entry + bodyBytes(entry) - length, value.address(), length);
+        return length == value.length()
+                && Memory.equal(entry + entryBodyBytes(entry) - length, value.address(), length);
     }
 
     /// The first entry that is equal to a value, checking every `step`-th entry; 0 if there is none.
@@ -238,7 +239,7 @@ public final class Listpack {
         long number = isLong ? value.toLong() : 0;
         long entry = from;
         while (entry != 0) {
-            if (isNumber(entry) ? isLong && number(entry) == number : !isLong && equals(entry, value)) {
+            if (isNumber(entry) ? isLong && number(entry) == number : !isLong && entryEquals(entry, value)) {
                 return entry;
             }
             for (int i = 0; i < step && entry != 0; i++) {
@@ -249,13 +250,13 @@ public final class Listpack {
     }
 
     /// The size of an entry with this value, in bytes.
-    public static int entryBytes(Slice value) {
+    public static int entryBytesFor(Slice value) {
         int body = value.isLong() ? numberBytes(value.toLong()) : stringBytes(value.length());
         return body + BackLength.bytes(body);
     }
 
     /// The size of an entry with this number, in bytes.
-    public static int entryBytes(long number) {
+    public static int entryBytesFor(long number) {
         int body = numberBytes(number);
         return body + BackLength.bytes(body);
     }
@@ -289,39 +290,40 @@ public final class Listpack {
         return bytes + textBytes + (long) ENTRY_OVERHEAD_MAX * entries <= BYTES_MAX;
     }
 
-    /// Inserts a value before an entry, or at [#end(long)]. The block must have [#entryBytes(Slice)] free bytes.
+    /// Inserts a value before an entry, or at [#entriesEndAddress(long)]. The block must have
+    /// [#entryBytesFor(Slice)] free bytes.
     public static void insert(long listpack, long at, Slice value) {
-        int bytes = entryBytes(value);
+        int bytes = entryBytesFor(value);
         openGap(listpack, at, bytes);
-        write(at, value);
+        writeEntry(at, value);
         addToCount(listpack, 1);
     }
 
     /// Like [#insert(long, long, Slice)], for a number.
     public static void insert(long listpack, long at, long number) {
-        int bytes = entryBytes(number);
+        int bytes = entryBytesFor(number);
         openGap(listpack, at, bytes);
-        writeNumber(at, number);
+        writeNumberEntry(at, number);
         addToCount(listpack, 1);
     }
 
     /// Replaces the value of an entry. If the new one is larger, the block must have free bytes for the difference.
     public static void replace(long listpack, long entry, Slice value) {
-        resizeEntry(listpack, entry, entryBytes(value));
-        write(entry, value);
+        resizeEntry(listpack, entry, entryBytesFor(value));
+        writeEntry(entry, value);
     }
 
     /// Like [#replace(long, long, Slice)], for a number.
     public static void replace(long listpack, long entry, long number) {
-        resizeEntry(listpack, entry, entryBytes(number));
-        writeNumber(entry, number);
+        resizeEntry(listpack, entry, entryBytesFor(number));
+        writeNumberEntry(entry, number);
     }
 
     /// Removes entries, which must exist.
     public static void remove(long listpack, long from, int count) {
         long to = from;
         for (int i = 0; i < count; i++) {
-            to += bytesOf(to);
+            to += storedEntryBytes(to);
         }
         long end = listpack + bytes(listpack);
         Memory.move(to, from, end - to);
@@ -329,18 +331,18 @@ public final class Listpack {
         addToCount(listpack, -count);
     }
 
-    /// Inserts a value at the front without moving the others: there must be [#entryBytes(Slice)] free bytes before the
-    /// block.
+    /// Inserts a value at the front without moving the others: there must be [#entryBytesFor(Slice)] free bytes
+    /// before the block.
     ///
     /// @return the new start of the block, this many bytes earlier
     public static long insertFirst(long listpack, Slice value) {
-        int bytes = entryBytes(value);
+        int bytes = entryBytesFor(value);
         int bytesBefore = bytes(listpack);
         short count = Memory.getShort(listpack + COUNT_OFFSET);
         long moved = listpack - bytes;
         Memory.putInt(moved, bytesBefore + bytes);
         Memory.putShort(moved + COUNT_OFFSET, count);
-        write(start(moved), value);
+        writeEntry(entriesStartAddress(moved), value);
         addToCount(moved, 1);
         return moved;
     }
@@ -351,9 +353,9 @@ public final class Listpack {
     public static long removeFirst(long listpack, int count) {
         int bytesBefore = bytes(listpack);
         short countBefore = Memory.getShort(listpack + COUNT_OFFSET);
-        long first = start(listpack);
+        long first = entriesStartAddress(listpack);
         for (int i = 0; i < count; i++) {
-            first += bytesOf(first);
+            first += storedEntryBytes(first);
         }
         long moved = first - HEADER_BYTES;
         Memory.putInt(moved, (int) (bytesBefore - (moved - listpack)));
@@ -370,12 +372,12 @@ public final class Listpack {
     /// Moves this entry and all later ones to a new block, whose size must be [#bytesFrom(long, long)].
     public static void split(long listpack, long from, long target) {
         int kept = 0;
-        for (long entry = start(listpack); entry != from; entry += bytesOf(entry)) {
+        for (long entry = entriesStartAddress(listpack); entry != from; entry += storedEntryBytes(entry)) {
             kept++;
         }
         int moved = count(listpack) - kept;
         int bytes = bytesFrom(listpack, from);
-        Memory.copy(from, start(target), bytes - HEADER_BYTES);
+        Memory.copy(from, entriesStartAddress(target), bytes - HEADER_BYTES);
         Memory.putInt(target, bytes);
         putCount(target, moved);
         Memory.putByte(from, (byte) END_MARKER);
@@ -384,9 +386,9 @@ public final class Listpack {
     }
 
     /// Appends all entries of another block. This one must have enough free bytes.
-    public static void append(long listpack, long other) {
+    public static void appendAll(long listpack, long other) {
         int count = count(listpack) + count(other);
-        Memory.copy(start(other), end(listpack), bytes(other) - HEADER_BYTES);
+        Memory.copy(entriesStartAddress(other), entriesEndAddress(listpack), bytes(other) - HEADER_BYTES);
         Memory.putInt(listpack, bytes(listpack) + bytes(other) - EMPTY_BYTES);
         putCount(listpack, count);
     }
@@ -396,7 +398,7 @@ public final class Listpack {
     }
 
     private static void resizeEntry(long listpack, long entry, int bytes) {
-        int before = bytesOf(entry);
+        int before = storedEntryBytes(entry);
         if (before != bytes) {
             long end = listpack + bytes(listpack);
             Memory.move(entry + before, entry + bytes, end - entry - before);
@@ -421,9 +423,9 @@ public final class Listpack {
         }
     }
 
-    private static void write(long at, Slice value) {
+    private static void writeEntry(long at, Slice value) {
         if (value.isLong()) {
-            writeNumber(at, value.toLong());
+            writeNumberEntry(at, value.toLong());
             return;
         }
         int length = value.length();
@@ -439,10 +441,10 @@ public final class Listpack {
             body += 5;
         }
         Memory.copy(value.address(), body, length);
-        writeLength(body + length, (int) (body + length - at));
+        writeBackLength(body + length, (int) (body + length - at));
     }
 
-    private static void writeNumber(long at, long number) {
+    private static void writeNumberEntry(long at, long number) {
         int bytes = numberBytes(number);
         switch (bytes) {
             case 1 -> Memory.putByte(at, (byte) number);
@@ -464,12 +466,12 @@ public final class Listpack {
                 Memory.putLong(at + 1, number);
             }
         }
-        writeLength(at + bytes, bytes);
+        writeBackLength(at + bytes, bytes);
     }
 
     /// Writes the reverse length: seven bits in each byte, the lowest ones last. The highest bit of a byte says that
     /// there is another one before it.
-    private static void writeLength(long at, int bodyBytes) {
+    private static void writeBackLength(long at, int bodyBytes) {
         int bytes = BackLength.bytes(bodyBytes);
         for (int i = 0; i < bytes; i++) {
             int part = (bodyBytes >>> (7 * (bytes - 1 - i))) & 127;

@@ -9,16 +9,16 @@ import java.util.BitSet;
 /// such searches, a Bloom filter of the names answers most of the others.
 public final class ListpackSearch {
     /// Building the filter hashes all names, so a command with fewer misses does without it.
-    private static final int MISSES_MIN = 4;
+    private static final int MISSES_BEFORE_FILTER = 4;
 
     /// A shorter listpack is always searched directly.
-    private static final int NAMES_MIN = 16;
+    private static final int NAMES_FOR_FILTER_MIN = 16;
 
     private static final int HASH_BITS = 16;
 
     private final int entriesPerName;
-    private final ListpackText text = new ListpackText();
-    private final BitSet filter = new BitSet();
+    private final ListpackText nameDecoder = new ListpackText();
+    private final BitSet nameHashFilter = new BitSet();
     private int misses;
     private boolean hasFilter;
 
@@ -36,31 +36,31 @@ public final class ListpackSearch {
     /// Must be called for each name that is inserted.
     public void onNameAdded(Slice name) {
         if (hasFilter) {
-            filter.set(filterBitOf(name));
+            nameHashFilter.set(filterBitOf(name));
         }
     }
 
     /// The entry of a name, or 0.
     public long find(long listpack, Slice name) {
-        if (hasFilter && !filter.get(filterBitOf(name))) {
+        if (hasFilter && !nameHashFilter.get(filterBitOf(name))) {
             return 0;
         }
         long entry = Listpack.find(Listpack.first(listpack), name, entriesPerName);
         if (entry == 0
                 && !hasFilter
-                && ++misses >= MISSES_MIN
-                && Listpack.count(listpack) >= NAMES_MIN * entriesPerName) {
+                && ++misses >= MISSES_BEFORE_FILTER
+                && Listpack.count(listpack) >= NAMES_FOR_FILTER_MIN * entriesPerName) {
             buildFilter(listpack);
         }
         return entry;
     }
 
     private void buildFilter(long listpack) {
-        filter.clear();
+        nameHashFilter.clear();
         int index = 0;
         for (long entry = Listpack.first(listpack); entry != 0; entry = Listpack.next(entry)) {
             if (index++ % entriesPerName == 0) {
-                filter.set(filterBitOf(text.of(entry)));
+                nameHashFilter.set(filterBitOf(nameDecoder.ofEntry(entry)));
             }
         }
         hasFilter = true;

@@ -11,7 +11,7 @@ public final class ListpackText {
     private final Slice view = new Slice();
 
     /// The entry's text, valid until the next call or until the listpack changes.
-    public Slice of(long entry) {
+    public Slice ofEntry(long entry) {
         return Listpack.isNumber(entry) ? ofNumber(Listpack.number(entry)) : Listpack.string(entry, view);
     }
 

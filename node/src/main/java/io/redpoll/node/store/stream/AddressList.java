@@ -21,7 +21,7 @@ import io.redpoll.platform.bytes.Memory;
 /// An empty list is 0 and needs no memory. Methods that change a list return its new address. The caller owns the
 /// blocks.
 final class AddressList {
-    private static final int PAGE_BLOCKS_MAX = 1024;
+    private static final int BLOCKS_PER_PAGE_MAX = 1024;
     private static final int HEADER_BYTES = 8;
     private static final int CAPACITY_OFFSET = 4;
     private static final int PAGES_OFFSET = 8;
@@ -40,12 +40,12 @@ final class AddressList {
 
     /// Inserts a block at an index from 0 to [#count(long)].
     static long insert(SlabCache cache, long list, int index, long block) {
-        if (!isPaged(list) && count(list) < PAGE_BLOCKS_MAX) {
+        if (!isPaged(list) && count(list) < BLOCKS_PER_PAGE_MAX) {
             return insertValue(cache, list, index, block);
         }
         long paged = isPaged(list) ? list : createPaged(cache, list);
         int page = pageOf(paged, index);
-        if (count(page(paged, page)) == PAGE_BLOCKS_MAX) {
+        if (count(page(paged, page)) == BLOCKS_PER_PAGE_MAX) {
             splitPage(cache, paged, page);
             page = pageOf(paged, index);
         }
@@ -71,26 +71,26 @@ final class AddressList {
         if (count(array) == 0) {
             free(cache, array);
             removeValue(pages(list), page);
-            removeValue(pageStarts(list), page);
+            removeValue(pageStartIndexes(list), page);
         }
         return list;
     }
 
     /// Moves a list without its pages and blocks, if it is in a region that is being emptied.
-    static long move(BlockMover mover, long list) {
+    static long defrag(BlockMover mover, long list) {
         if (!isPaged(list)) {
             return list == 0 ? 0 : mover.moveIfNeeded(list, bytes(list));
         }
-        Memory.putLong(list + PAGES_OFFSET, move(mover, pages(list)));
-        Memory.putLong(list + PAGE_STARTS_OFFSET, move(mover, pageStarts(list)));
+        Memory.putLong(list + PAGES_OFFSET, defrag(mover, pages(list)));
+        Memory.putLong(list + PAGE_STARTS_OFFSET, defrag(mover, pageStartIndexes(list)));
         return mover.moveIfNeeded(list, PAGED_HEADER_BYTES);
     }
 
-    /// Like [#move(BlockMover, long)], for the block at an index and its page. Returns the address of the block.
-    static long moveBlock(BlockMover mover, long list, int index, long blockBytes) {
+    /// Like [#defrag(BlockMover, long)], for the block at an index and its page. Returns the address of the block.
+    static long defragBlock(BlockMover mover, long list, int index, long blockBytes) {
         if (isPaged(list)) {
             int page = pageOf(list, index);
-            setPage(list, page, move(mover, page(list, page)));
+            setPage(list, page, defrag(mover, page(list, page)));
         }
         long moved = mover.moveIfNeeded(at(list, index), blockBytes);
         Memory.putLong(cellAddress(list, index), moved);
@@ -102,7 +102,7 @@ final class AddressList {
         if (!isPaged(list)) {
             return list == 0 ? 0 : SizeClass.roundUp(arrayBytes(capacity(list)));
         }
-        long bytes = SizeClass.roundUp(PAGED_HEADER_BYTES) + bytes(pages(list)) + bytes(pageStarts(list));
+        long bytes = SizeClass.roundUp(PAGED_HEADER_BYTES) + bytes(pages(list)) + bytes(pageStartIndexes(list));
         for (int page = 0; page < count(pages(list)); page++) {
             bytes += bytes(page(list, page));
         }
@@ -116,7 +116,7 @@ final class AddressList {
                 free(cache, page(list, page));
             }
             free(cache, pages(list));
-            free(cache, pageStarts(list));
+            free(cache, pageStartIndexes(list));
             cache.free(list, PAGED_HEADER_BYTES);
         } else if (list != 0) {
             cache.free(list, arrayBytes(capacity(list)));
@@ -148,7 +148,7 @@ final class AddressList {
         return Memory.getLong(paged + PAGES_OFFSET);
     }
 
-    private static long pageStarts(long paged) {
+    private static long pageStartIndexes(long paged) {
         return Memory.getLong(paged + PAGE_STARTS_OFFSET);
     }
 
@@ -161,7 +161,7 @@ final class AddressList {
     }
 
     private static int pageStartIndex(long paged, int page) {
-        return (int) Memory.getLong(valueAddress(pageStarts(paged), page));
+        return (int) Memory.getLong(valueAddress(pageStartIndexes(paged), page));
     }
 
     /// The number of the last page that starts at or before an index.
@@ -181,7 +181,7 @@ final class AddressList {
 
     private static void addToCounts(long paged, int changedPage, int change) {
         Memory.putInt(paged, count(paged) + change);
-        long starts = pageStarts(paged);
+        long starts = pageStartIndexes(paged);
         long end = valueAddress(starts, count(starts));
         for (long start = valueAddress(starts, changedPage + 1); start < end; start += Long.BYTES) {
             Memory.putLong(start, Memory.getLong(start) + change);
@@ -190,13 +190,14 @@ final class AddressList {
 
     private static void splitPage(SlabCache cache, long paged, int page) {
         long full = page(paged, page);
-        int half = PAGE_BLOCKS_MAX / 2;
-        setPage(paged, page, copy(cache, full, 0, half, half));
+        int half = BLOCKS_PER_PAGE_MAX / 2;
+        setPage(paged, page, copyArrayRange(cache, full, 0, half, half));
         Memory.putLong(
-                paged + PAGES_OFFSET, insertValue(cache, pages(paged), page + 1, copy(cache, full, half, half, half)));
+                paged + PAGES_OFFSET,
+                insertValue(cache, pages(paged), page + 1, copyArrayRange(cache, full, half, half, half)));
         Memory.putLong(
                 paged + PAGE_STARTS_OFFSET,
-                insertValue(cache, pageStarts(paged), page + 1, pageStartIndex(paged, page) + (long) half));
+                insertValue(cache, pageStartIndexes(paged), page + 1, pageStartIndex(paged, page) + (long) half));
         free(cache, full);
     }
 
@@ -217,7 +218,7 @@ final class AddressList {
         int count = count(array);
         long grown = array;
         if (count == capacity(array)) {
-            grown = copy(cache, array, 0, count, Math.max(1, count + Math.ceilDiv(count, 2)));
+            grown = copyArrayRange(cache, array, 0, count, Math.max(1, count + Math.ceilDiv(count, 2)));
             free(cache, array);
         }
         Memory.move(valueAddress(grown, index), valueAddress(grown, index + 1), (long) Long.BYTES * (count - index));
@@ -232,7 +233,7 @@ final class AddressList {
         Memory.putInt(array, count);
     }
 
-    private static long copy(SlabCache cache, long array, int from, int count, int capacity) {
+    private static long copyArrayRange(SlabCache cache, long array, int from, int count, int capacity) {
         long copy = cache.allocate(arrayBytes(capacity));
         Memory.putInt(copy, count);
         Memory.putInt(copy + CAPACITY_OFFSET, capacity);

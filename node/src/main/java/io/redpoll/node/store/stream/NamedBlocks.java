@@ -89,7 +89,7 @@ final class NamedBlocks {
     }
 
     /// Moves the block at an index, if it is in a region that is being emptied. Returns its address.
-    static long move(BlockMover mover, long list, int index) {
-        return AddressList.moveBlock(mover, list, index, bytes(AddressList.at(list, index)));
+    static long defragBlock(BlockMover mover, long list, int index) {
+        return AddressList.defragBlock(mover, list, index, bytes(AddressList.at(list, index)));
     }
 }

@@ -20,7 +20,7 @@ import io.redpoll.platform.bytes.Slice;
 public final class PendingEntries {
     static final int RECORD_BYTES = 24;
 
-    private static final int DELIVERED_MS_OFFSET = 8;
+    private static final int DELIVERED_AT_OFFSET = 8;
     private static final int DELIVERY_COUNT_OFFSET = 16;
 
     private final TreeCursor cursor = new TreeCursor();
@@ -36,7 +36,7 @@ public final class PendingEntries {
 
     static void writeRecord(long record, long consumer, long deliveredMs, long deliveryCount) {
         Memory.putLong(record, consumer);
-        Memory.putLong(record + DELIVERED_MS_OFFSET, deliveredMs);
+        Memory.putLong(record + DELIVERED_AT_OFFSET, deliveredMs);
         Memory.putLong(
                 record + DELIVERY_COUNT_OFFSET,
                 deliveryCount < 0 ? Long.MAX_VALUE : deliveryCount); // negative after an overflow
@@ -50,8 +50,8 @@ public final class PendingEntries {
         return Memory.getLong(record);
     }
 
-    static long deliveredMs(long record) {
-        return Memory.getLong(record + DELIVERED_MS_OFFSET);
+    static long deliveredAtMs(long record) {
+        return Memory.getLong(record + DELIVERED_AT_OFFSET);
     }
 
     static long deliveryCount(long record) {
@@ -81,21 +81,21 @@ public final class PendingEntries {
         return cursor.isAtEntry();
     }
 
-    public long ms() {
+    public long idMs() {
         return cursor.keyHigh();
     }
 
-    public long seq() {
+    public long idSeq() {
         return cursor.keyLow();
     }
 
     public StreamId id() {
-        return new StreamId(ms(), seq());
+        return new StreamId(idMs(), idSeq());
     }
 
     /// The id as text.
     public Slice idText() {
-        return idText.of(ms(), seq());
+        return idText.of(idMs(), idSeq());
     }
 
     /// The name of the entry's consumer.
@@ -103,8 +103,8 @@ public final class PendingEntries {
         return NamedBlocks.name(consumerBlock(record()), consumerNameView);
     }
 
-    public long deliveredMs() {
-        return deliveredMs(record());
+    public long deliveredAtMs() {
+        return deliveredAtMs(record());
     }
 
     /// How often it was delivered.

@@ -2,7 +2,7 @@ package io.redpoll.node.store.stream;
 
 import static io.redpoll.node.store.stream.StreamProducers.IDS_BY_ENTRY_OFFSET;
 import static io.redpoll.node.store.stream.StreamProducers.IDS_BY_NAME_OFFSET;
-import static io.redpoll.node.store.stream.StreamProducers.NEXT_TO_CLEAN_OFFSET;
+import static io.redpoll.node.store.stream.StreamProducers.NEXT_PRODUCER_TO_CLEAN_OFFSET;
 import static io.redpoll.node.store.stream.StreamProducers.PRODUCER_LIST_OFFSET;
 
 import io.redpoll.node.memory.SlabCache;
@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// An id is kept until it expires, or until its producer has too many. Adding an id also removes the expired ids of two
 /// other producers, so that producers which never come back are forgotten.
 public final class ProducerIds {
-    private static final int CLEANED_PER_ADD = 2;
+    private static final int PRODUCERS_CLEANED_PER_ADD = 2;
 
     private final StreamEditor stream;
     private final SlabCache cache;
@@ -45,7 +45,7 @@ public final class ProducerIds {
 
     /// Counts an entry that was sent again.
     public void countDuplicate() {
-        long at = StreamRoot.producersBlock(stream.root()) + StreamProducers.DUPLICATES_OFFSET;
+        long at = StreamRoot.producersBlock(stream.root()) + StreamProducers.DUPLICATE_COUNT_OFFSET;
         Memory.putLong(at, Memory.getLong(at) + 1);
     }
 
@@ -59,7 +59,7 @@ public final class ProducerIds {
     public void add(Slice producer, Slice id, StreamId entry) {
         openProducer(producer);
         add(id, entry);
-        close();
+        closeProducer();
     }
 
     /// Like [#add(Slice, Slice, StreamId)], for the [opened][#openProducer(Slice)] producer.
@@ -68,7 +68,7 @@ public final class ProducerIds {
         Memory.putLong(
                 block + StreamProducers.IDS_ADDED_OFFSET, Memory.getLong(block + StreamProducers.IDS_ADDED_OFFSET) + 1);
         stream.countChange();
-        removeOldIds(block, openedProducer, Memory.getInt(block + StreamProducers.IDS_MAX_OFFSET) - 1);
+        removeOldIds(block, openedProducer, Memory.getInt(block + StreamProducers.IDS_PER_PRODUCER_MAX_OFFSET) - 1);
         removeConflictingIds(openedProducer, id, entry);
         long added = NamedBlocks.create(cache, StreamProducers.ID_BYTES, id);
         Memory.putLong(added + StreamProducers.ENTRY_ID_OFFSET, entry.ms());
@@ -79,13 +79,13 @@ public final class ProducerIds {
         Memory.putLong(
                 openedProducer + IDS_BY_NAME_OFFSET,
                 NamedBlocks.add(cache, StreamProducers.idsByName(openedProducer), added, id));
-        for (int i = 0; i < CLEANED_PER_ADD; i++) {
+        for (int i = 0; i < PRODUCERS_CLEANED_PER_ADD; i++) {
             cleanNextProducer(block, openedProducer);
         }
     }
 
     /// Finds or creates a producer, so that a load reads its name once for all of its ids. The same command must add at
-    /// least one id, and then call [#close()].
+    /// least one id, and then call [#closeProducer()].
     public void openProducer(Slice producer) {
         long block = findOrCreateProducersBlock();
         long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
@@ -104,7 +104,7 @@ public final class ProducerIds {
     }
 
     /// Called after the last id of the opened producer.
-    public void close() {
+    public void closeProducer() {
         if (stream.isReplaying()) {
             cleanProducer(
                     findOrCreateProducersBlock(),
@@ -147,10 +147,10 @@ public final class ProducerIds {
 
     private void cleanNextProducer(long block, long keptProducer) {
         long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
-        long next = Memory.getLong(block + NEXT_TO_CLEAN_OFFSET);
+        long next = Memory.getLong(block + NEXT_PRODUCER_TO_CLEAN_OFFSET);
         int index = next < AddressList.count(list) ? (int) next : 0;
         long producer = AddressList.at(list, index);
-        Memory.putLong(block + NEXT_TO_CLEAN_OFFSET, index + 1L);
+        Memory.putLong(block + NEXT_PRODUCER_TO_CLEAN_OFFSET, index + 1L);
         cleanProducer(block, producer, keptProducer);
     }
 
@@ -171,16 +171,16 @@ public final class ProducerIds {
     ///
     /// @param seconds 0 to keep the setting
     /// @param idsMax 0 to keep the setting
-    public void configure(int seconds, int idsMax) {
+    public void setRetention(int seconds, int idsMax) {
         long block = findOrCreateProducersBlock();
         int newSeconds = seconds == 0 ? Memory.getInt(block + StreamProducers.RETENTION_OFFSET) : seconds;
-        int newIdsMax = idsMax == 0 ? Memory.getInt(block + StreamProducers.IDS_MAX_OFFSET) : idsMax;
+        int newIdsMax = idsMax == 0 ? Memory.getInt(block + StreamProducers.IDS_PER_PRODUCER_MAX_OFFSET) : idsMax;
         if (newSeconds != Memory.getInt(block + StreamProducers.RETENTION_OFFSET)
-                || newIdsMax != Memory.getInt(block + StreamProducers.IDS_MAX_OFFSET)) {
+                || newIdsMax != Memory.getInt(block + StreamProducers.IDS_PER_PRODUCER_MAX_OFFSET)) {
             StreamProducers.freeProducerList(cache, Memory.getLong(block + PRODUCER_LIST_OFFSET));
             Memory.putLong(block + PRODUCER_LIST_OFFSET, 0);
             Memory.putInt(block + StreamProducers.RETENTION_OFFSET, newSeconds);
-            Memory.putInt(block + StreamProducers.IDS_MAX_OFFSET, newIdsMax);
+            Memory.putInt(block + StreamProducers.IDS_PER_PRODUCER_MAX_OFFSET, newIdsMax);
         }
         stream.countChange();
     }
@@ -189,7 +189,7 @@ public final class ProducerIds {
     public void setCounters(long added, long duplicates) {
         long block = findOrCreateProducersBlock();
         Memory.putLong(block + StreamProducers.IDS_ADDED_OFFSET, added);
-        Memory.putLong(block + StreamProducers.DUPLICATES_OFFSET, duplicates);
+        Memory.putLong(block + StreamProducers.DUPLICATE_COUNT_OFFSET, duplicates);
     }
 
     /// The block of the stream, created with the configured limits if there is none.
@@ -197,13 +197,13 @@ public final class ProducerIds {
         long root = stream.root();
         long block = StreamRoot.producersBlock(root);
         if (block == 0) {
-            block = cache.allocate(StreamProducers.BYTES);
-            for (int i = 0; i < StreamProducers.BYTES; i += Long.BYTES) {
+            block = cache.allocate(StreamProducers.BLOCK_BYTES);
+            for (int i = 0; i < StreamProducers.BLOCK_BYTES; i += Long.BYTES) {
                 Memory.putLong(block + i, 0);
             }
-            var limits = stream.limits();
+            var limits = stream.chunkLimits();
             Memory.putInt(block + StreamProducers.RETENTION_OFFSET, limits.streamIdempotencySeconds());
-            Memory.putInt(block + StreamProducers.IDS_MAX_OFFSET, limits.streamIdempotentIdsMax());
+            Memory.putInt(block + StreamProducers.IDS_PER_PRODUCER_MAX_OFFSET, limits.streamIdempotentIdsMax());
             StreamRoot.setProducersBlock(root, block);
         }
         return block;

@@ -5,5 +5,5 @@ import java.util.function.IntFunction;
 
 /// The field names of a chunk's master entry.
 ///
-/// @param words has the names at its even indexes
-public record SharedNames(IntFunction<Slice> words, int count) {}
+/// @param namesAtEvenIndexes has the names at its even indexes
+public record SharedNames(IntFunction<Slice> namesAtEvenIndexes, int count) {}

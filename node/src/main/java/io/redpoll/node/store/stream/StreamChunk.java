@@ -22,7 +22,7 @@ final class StreamChunk {
     static final int FLAG_SAME_FIELDS = 2;
 
     /// The count of numbers in the master entry.
-    static final int MASTER_NUMBER_COUNT = 4;
+    static final int NUMBERS_IN_MASTER_ENTRY = 4;
 
     /// The end of a deleted entry that only holds a place: one field of its own, and the count of its elements.
     private static final int[] PLACEHOLDER_FIELDS = {1, 0, 0, 6};
@@ -32,7 +32,7 @@ final class StreamChunk {
     private static final int PLACEHOLDERS_MAX = 8;
 
     /// The numbers at the start of an entry: its flags and its id.
-    private static final int HEAD_NUMBER_COUNT = 3;
+    private static final int NUMBERS_IN_ENTRY_HEADER = 3;
 
     private StreamChunk() {}
 
@@ -67,36 +67,38 @@ final class StreamChunk {
 
     /// Size of a new chunk with one entry, whose names and values begin at `from`.
     static long newChunkBytes(IntFunction<Slice> words, int from, int pairs) {
-        return emptyBytes(words, from, pairs) + sameFieldsEntryBytes(0, 0, words, from, pairs);
+        return emptyChunkBytes(words, from, pairs) + sameFieldsEntryBytes(0, 0, words, from, pairs);
     }
 
     /// Size of a chunk that has only its master entry. The values in `words` are not read.
-    static long emptyBytes(IntFunction<Slice> words, int from, int pairs) {
-        long bytes = Listpack.EMPTY_BYTES + Listpack.entryBytes(1) + 2L * Listpack.entryBytes(0);
-        bytes += Listpack.entryBytes(pairs);
+    static long emptyChunkBytes(IntFunction<Slice> words, int from, int pairs) {
+        long bytes = Listpack.EMPTY_BYTES + Listpack.entryBytesFor(1) + 2L * Listpack.entryBytesFor(0);
+        bytes += Listpack.entryBytesFor(pairs);
         for (int i = 0; i < pairs; i++) {
-            bytes += Listpack.entryBytes(words.apply(from + 2 * i));
+            bytes += Listpack.entryBytesFor(words.apply(from + 2 * i));
         }
         return bytes;
     }
 
     /// Size of a stream entry that has the same fields as the master entry.
     static long sameFieldsEntryBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
-        long bytes = (long) Listpack.entryBytes(FLAG_SAME_FIELDS) + Listpack.entryBytes(ms) + Listpack.entryBytes(seq);
+        long bytes = (long) Listpack.entryBytesFor(FLAG_SAME_FIELDS)
+                + Listpack.entryBytesFor(ms)
+                + Listpack.entryBytesFor(seq);
         for (int i = 0; i < pairs; i++) {
-            bytes += Listpack.entryBytes(words.apply(from + 2 * i + 1));
+            bytes += Listpack.entryBytesFor(words.apply(from + 2 * i + 1));
         }
-        return bytes + Listpack.entryBytes(pairs + 3L);
+        return bytes + Listpack.entryBytesFor(pairs + 3L);
     }
 
     /// Size of a stream entry whose fields differ from those of the master entry.
     static long ownFieldsEntryBytes(long ms, long seq, IntFunction<Slice> words, int from, int pairs) {
-        long bytes = (long) Listpack.entryBytes(0) + Listpack.entryBytes(ms) + Listpack.entryBytes(seq);
-        bytes += Listpack.entryBytes(pairs);
+        long bytes = (long) Listpack.entryBytesFor(0) + Listpack.entryBytesFor(ms) + Listpack.entryBytesFor(seq);
+        bytes += Listpack.entryBytesFor(pairs);
         for (int i = 0; i < 2 * pairs; i++) {
-            bytes += Listpack.entryBytes(words.apply(from + i));
+            bytes += Listpack.entryBytesFor(words.apply(from + i));
         }
-        return bytes + Listpack.entryBytes(2L * pairs + 4);
+        return bytes + Listpack.entryBytesFor(2L * pairs + 4);
     }
 
     /// Writes a chunk with one entry. The chunk's id is that of the entry.
@@ -123,14 +125,15 @@ final class StreamChunk {
 
     /// Whether the field names in `words` are those of the master entry, in the same order.
     static boolean hasSameFields(long chunk, IntFunction<Slice> words, int from, int pairs) {
-        return hasNames(nameCountAddress(chunk), 1, words, from, pairs);
+        return fieldNamesMatch(nameCountAddress(chunk), 1, words, from, pairs);
     }
 
     /// Whether at least `count` entries at the end of the chunk store the field names in `words` themselves. Deleted
     /// entries do not count.
     ///
     /// @param gapMax the search ends if the average gap between these entries exceeds this many listpack entries
-    static boolean repeatsNames(long chunk, long count, long gapMax, IntFunction<Slice> words, int from, int pairs) {
+    static boolean lastEntriesRepeatFieldNames(
+            long chunk, long count, long gapMax, IntFunction<Slice> words, int from, int pairs) {
         if (count > liveCount(chunk)) {
             return false;
         }
@@ -144,7 +147,7 @@ final class StreamChunk {
             }
             long entry = entryEndingWith(chunk, end);
             if (Listpack.number(entry) == 0
-                    && hasNames(skipElements(entry, HEAD_NUMBER_COUNT), 2, words, from, pairs)) {
+                    && fieldNamesMatch(skipElements(entry, NUMBERS_IN_ENTRY_HEADER), 2, words, from, pairs)) {
                 found++;
             }
             end = Listpack.previous(chunk, entry);
@@ -154,13 +157,14 @@ final class StreamChunk {
 
     /// @param nameCountAddress the listpack entry with the number of the names that follow it
     /// @param stride the number of listpack entries from one name to the next
-    private static boolean hasNames(long nameCountAddress, int stride, IntFunction<Slice> words, int from, int pairs) {
+    private static boolean fieldNamesMatch(
+            long nameCountAddress, int stride, IntFunction<Slice> words, int from, int pairs) {
         if (Listpack.number(nameCountAddress) != pairs) {
             return false;
         }
         long at = skipElements(nameCountAddress, 1);
         for (int i = 0; i < pairs; i++, at = skipElements(at, stride)) {
-            if (!Listpack.equals(at, words.apply(from + 2 * i))) {
+            if (!Listpack.entryEquals(at, words.apply(from + 2 * i))) {
                 return false;
             }
         }
@@ -195,7 +199,7 @@ final class StreamChunk {
 
     static long placeholderBytes(long ms, long seq) {
         long smallNumbers = 1L + PLACEHOLDER_FIELDS.length;
-        return smallNumbers * Listpack.entryBytes(0) + Listpack.entryBytes(ms) + Listpack.entryBytes(seq);
+        return smallNumbers * Listpack.entryBytesFor(0) + Listpack.entryBytesFor(ms) + Listpack.entryBytesFor(seq);
     }
 
     static void appendPlaceholder(long chunk, long ms, long seq) {
@@ -208,11 +212,11 @@ final class StreamChunk {
     }
 
     private static void appendElement(long chunk, long number) {
-        Listpack.insert(chunk, Listpack.end(chunk), number);
+        Listpack.insert(chunk, Listpack.entriesEndAddress(chunk), number);
     }
 
     private static void appendElement(long chunk, Slice text) {
-        Listpack.insert(chunk, Listpack.end(chunk), text);
+        Listpack.insert(chunk, Listpack.entriesEndAddress(chunk), text);
     }
 
     /// The size of the chunk's block. Marking entries as deleted does not change it, and so needs no memory.
@@ -223,7 +227,7 @@ final class StreamChunk {
     /// The size of the chunk, with enough room for each of its two counts to reach `entries`.
     static int blockBytes(long chunk, long entries) {
         int countBytes = (int) (nameCountAddress(chunk) - Listpack.first(chunk));
-        return Listpack.bytes(chunk) - countBytes + 2 * Listpack.entryBytes(entries);
+        return Listpack.bytes(chunk) - countBytes + 2 * Listpack.entryBytesFor(entries);
     }
 
     /// Writes both counts into the master entry. The block must have [room][#blockBytes(long, long)] for them.
@@ -231,7 +235,7 @@ final class StreamChunk {
         long first = Listpack.first(chunk);
         long second = Listpack.next(first) - first;
         // The number that shrinks is written first, to make room for the one that grows.
-        if (Listpack.entryBytes(live) <= Listpack.bytesOf(first)) {
+        if (Listpack.entryBytesFor(live) <= Listpack.storedEntryBytes(first)) {
             Listpack.replace(chunk, first, live);
             Listpack.replace(chunk, Listpack.next(first), deleted);
         } else {
@@ -275,13 +279,14 @@ final class StreamChunk {
     /// @param sharedNameCount the number of names in the master entry
     private static int elementCount(long entry, long sharedNameCount) {
         boolean isSame = (Listpack.number(entry) & FLAG_SAME_FIELDS) != 0;
-        return (int) (isSame ? sharedNameCount + 4 : 2 * Listpack.number(skipElements(entry, HEAD_NUMBER_COUNT)) + 5);
+        return (int)
+                (isSame ? sharedNameCount + 4 : 2 * Listpack.number(skipElements(entry, NUMBERS_IN_ENTRY_HEADER)) + 5);
     }
 
     private static long skipElements(long from, long elements) {
         long at = from;
         for (long i = 0; i < elements; i++) {
-            at += Listpack.bytesOf(at);
+            at += Listpack.storedEntryBytes(at);
         }
         return at;
     }

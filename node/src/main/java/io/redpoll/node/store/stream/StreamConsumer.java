@@ -13,7 +13,7 @@ import io.redpoll.platform.bytes.Slice;
 /// 24  long  its pending entries: the root of a [CountedTree] from ids to records of [PendingEntries]
 /// ```
 public final class StreamConsumer {
-    static final int FIELD_BYTES = 24;
+    static final int FIXED_FIELDS_BYTES = 24;
     static final int PENDING_ROOT_OFFSET = 24;
 
     private static final int SEEN_MS_OFFSET = 8;
@@ -24,14 +24,14 @@ public final class StreamConsumer {
     private long block;
 
     static long create(SlabCache cache, Slice name, long seenMs) {
-        long block = NamedBlocks.create(cache, FIELD_BYTES, name);
+        long block = NamedBlocks.create(cache, FIXED_FIELDS_BYTES, name);
         Memory.putLong(block + SEEN_MS_OFFSET, seenMs);
         Memory.putLong(block + ACTIVE_MS_OFFSET, -1);
         Memory.putLong(block + PENDING_ROOT_OFFSET, 0);
         return block;
     }
 
-    StreamConsumer point(long newBlock) {
+    StreamConsumer pointAt(long newBlock) {
         block = newBlock;
         return this;
     }
@@ -44,33 +44,33 @@ public final class StreamConsumer {
         return NamedBlocks.name(block, name);
     }
 
-    public long seenMs() {
+    public long seenTimeMs() {
         return Memory.getLong(block + SEEN_MS_OFFSET);
     }
 
     /// When an entry last became pending for it; −1 if none ever did.
-    public long activeMs() {
+    public long activeTimeMs() {
         return Memory.getLong(block + ACTIVE_MS_OFFSET);
     }
 
-    public void setSeenMs(long nowMs) {
+    public void setSeenTimeMs(long nowMs) {
         Memory.putLong(block + SEEN_MS_OFFSET, nowMs);
     }
 
-    public void setActiveMs(long nowMs) {
+    public void setActiveTimeMs(long nowMs) {
         Memory.putLong(block + ACTIVE_MS_OFFSET, nowMs);
     }
 
     public long pendingCount() {
-        return CountedTree.count(pendingRoot());
+        return CountedTree.count(pendingTreeRoot());
     }
 
     /// An iterator over the consumer's pending entries. All calls return the same object.
     public PendingEntries pendingEntries() {
-        return pendingEntries.openAll(pendingRoot());
+        return pendingEntries.openAll(pendingTreeRoot());
     }
 
-    long pendingRoot() {
+    long pendingTreeRoot() {
         return Memory.getLong(block + PENDING_ROOT_OFFSET);
     }
 }

@@ -53,18 +53,22 @@ public final class StreamContent {
 
     /// Number of chunks that contain the entries.
     public long chunkCount() {
-        return StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : StreamRoot.chunks(root);
+        return StreamRoot.hasChunkTree(root)
+                ? CountedTree.count(StreamRoot.chunkTreeOrMarker(root))
+                : StreamRoot.chunkTreeOrMarker(root);
     }
 
     /// Passes each chunk to the visitor as it is stored: a listpack, and the base id to which the ids of its entries
     /// are relative.
     public void forEachChunk(ChunkVisitor visitor) {
         var packed = new Slice();
-        long chunks = StreamRoot.chunks(root);
+        long chunks = StreamRoot.chunkTreeOrMarker(root);
         if (chunks == StreamRoot.INLINE_CHUNK) {
             long chunk = StreamRoot.inlineChunk(root);
             visitor.visit(
-                    StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root), packed.point(chunk, Listpack.bytes(chunk)));
+                    StreamRoot.inlineChunkIdMs(root),
+                    StreamRoot.inlineChunkIdSeq(root),
+                    packed.point(chunk, Listpack.bytes(chunk)));
         } else {
             var cursor = new TreeCursor();
             for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
@@ -85,19 +89,19 @@ public final class StreamContent {
 
     /// The group at an index, in the order of the names.
     public StreamGroup group(int index) {
-        return group.point(AddressList.at(StreamRoot.groupList(root), index));
+        return group.pointAt(AddressList.at(StreamRoot.groupList(root), index));
     }
 
     /// The group of that name; null if there is none.
     public @Nullable StreamGroup findGroup(Slice name) {
         long found = NamedBlocks.find(StreamRoot.groupList(root), name);
-        return found == 0 ? null : group.point(found);
+        return found == 0 ? null : group.pointAt(found);
     }
 
     /// The ids of idempotent producers; null if the stream never had any.
     public @Nullable StreamProducers producers() {
         long block = StreamRoot.producersBlock(root);
-        return block == 0 ? null : producers.point(block);
+        return block == 0 ? null : producers.pointTo(block);
     }
 
     /// How many entries a group has not read yet; [StreamGroup#ENTRIES_READ_UNKNOWN] if that cannot be computed.

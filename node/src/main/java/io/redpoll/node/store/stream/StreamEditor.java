@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 /// Used by one thread, with the slot of the opened key locked. Arguments must not point into the store.
 public abstract class StreamEditor {
     /// The size of an empty stream in its record.
-    protected static final int EMPTY_BYTES = StreamRoot.BYTES;
+    protected static final int EMPTY_STREAM_BYTES = StreamRoot.BYTES;
 
     /// The largest chunk, whatever the configured limits are. It leaves room for the other data in the key's record,
     /// and for counters that grow.
@@ -54,8 +54,8 @@ public abstract class StreamEditor {
 
     // The current chunk. Its id determines its place in the tree.
     private long chunk;
-    private long chunkMs;
-    private long chunkSeq;
+    private long chunkBaseIdMs;
+    private long chunkBaseIdSeq;
 
     @SuppressWarnings("this-escape") // groups and producerIds only store the reference
     protected StreamEditor(SlabCache cache) {
@@ -69,7 +69,7 @@ public abstract class StreamEditor {
     public abstract boolean exists();
 
     /// The limits for the size of chunks.
-    public abstract EncodingConfig limits();
+    public abstract EncodingConfig chunkLimits();
 
     /// The time of the command, or the current time during replay. Used for the times at which consumers were last
     /// seen.
@@ -87,9 +87,9 @@ public abstract class StreamEditor {
     /// Called for each change of the opened stream.
     protected abstract void countChange();
 
-    /// Writes an empty stream into a new record of [#EMPTY_BYTES].
-    protected final void initialize() {
-        StreamRoot.create(root());
+    /// Writes an empty stream into a new record of [#EMPTY_STREAM_BYTES].
+    protected final void writeEmptyStream() {
+        StreamRoot.initEmpty(root());
         countChange();
     }
 
@@ -159,7 +159,7 @@ public abstract class StreamEditor {
     /// Whether an entry with these names and values is small enough for a chunk.
     ///
     /// @param words as for [#append]
-    public static boolean isStorable(IntFunction<Slice> words, int from, int pairs) {
+    public static boolean isEntrySizeAllowed(IntFunction<Slice> words, int from, int pairs) {
         return entryBytesMax(textBytes(words, from, pairs), pairs) <= ENTRY_BYTES_MAX;
     }
 
@@ -177,7 +177,7 @@ public abstract class StreamEditor {
     }
 
     /// Adds an entry at the end of the current stream, which must exist. The stream's last id must be smaller than
-    /// `id`, and the entry must be [storable][#isStorable].
+    /// `id`, and the entry must be [storable][#isEntrySizeAllowed].
     ///
     /// @param words returns the field names and values in alternation, starting at index `from`
     public void append(StreamId id, IntFunction<Slice> words, int from, int pairs) {
@@ -197,14 +197,15 @@ public abstract class StreamEditor {
     public void loadEntry(StreamId id, IntFunction<Slice> words, int pairs, @Nullable SharedNames sharedNames) {
         long textBytes = textBytes(words, 0, pairs);
         if (sharedNames != null) {
-            long bytes = StreamChunk.emptyBytes(sharedNames.words(), 0, sharedNames.count());
-            if (!fitsInChunk(bytes, StreamChunk.MASTER_NUMBER_COUNT + (long) sharedNames.count(), textBytes, pairs)) {
+            long bytes = StreamChunk.emptyChunkBytes(sharedNames.namesAtEvenIndexes(), 0, sharedNames.count());
+            if (!fitsInChunk(
+                    bytes, StreamChunk.NUMBERS_IN_MASTER_ENTRY + (long) sharedNames.count(), textBytes, pairs)) {
                 addChunk(id, words, 0, pairs);
                 recordAddedEntry(id, textBytes, pairs);
                 return;
             }
-            StreamChunk.createEmpty(allocateChunk(id, bytes), sharedNames.words(), 0, sharedNames.count());
-            StreamRoot.trackEntrySize(root(), sharedNames.count(), 0);
+            StreamChunk.createEmpty(allocateChunk(id, bytes), sharedNames.namesAtEvenIndexes(), 0, sharedNames.count());
+            StreamRoot.updateLargestEntrySize(root(), sharedNames.count(), 0);
         }
         if (goToLastChunk() && fitsInChunk(textBytes, pairs)) {
             appendToChunk(id, words, 0, pairs);
@@ -221,7 +222,7 @@ public abstract class StreamEditor {
             StreamRoot.setId(root, StreamRoot.FIRST_ID_OFFSET, id.ms(), id.seq());
         }
         StreamRoot.setLength(root, StreamRoot.length(root) + 1);
-        StreamRoot.trackEntrySize(root, pairs, textBytes);
+        StreamRoot.updateLargestEntrySize(root, pairs, textBytes);
         StreamRoot.setEntriesAdded(root, incrementSaturating(StreamRoot.entriesAdded(root)));
         StreamRoot.setId(root, StreamRoot.LAST_ID_OFFSET, id.ms(), id.seq());
     }
@@ -232,7 +233,7 @@ public abstract class StreamEditor {
     }
 
     private boolean isChunkFull(long textBytes, int pairs) {
-        EncodingConfig limits = limits();
+        EncodingConfig limits = chunkLimits();
         long bytesMax = limits.streamNodeBytesMax();
         long entriesMax = limits.streamNodeEntriesMax();
         return (bytesMax > 0 && Listpack.bytes(chunk) + Math.max(textBytes, pairs) >= bytesMax)
@@ -259,7 +260,7 @@ public abstract class StreamEditor {
         }
         long repeats = (REPEATED_NAMES_BYTES_MIN + namesBytes / 2) / namesBytes;
         // An element takes at least two bytes, so the entries in longer gaps outweigh the names.
-        return StreamChunk.repeatsNames(chunk, repeats, ownBytes / 2, words, from, pairs)
+        return StreamChunk.lastEntriesRepeatFieldNames(chunk, repeats, ownBytes / 2, words, from, pairs)
                 && Listpack.bytes(chunk) + namesBytes >= 3 * StreamChunk.sharedNamesBytes(chunk);
     }
 
@@ -275,24 +276,25 @@ public abstract class StreamEditor {
 
     private void addChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
         chunk = allocateChunk(id, StreamChunk.newChunkBytes(words, from, pairs));
-        chunkMs = id.ms();
-        chunkSeq = id.seq();
+        chunkBaseIdMs = id.ms();
+        chunkBaseIdSeq = id.seq();
         StreamChunk.create(chunk, words, from, pairs);
     }
 
     /// Returns the address of a new chunk, which the caller must write.
     private long allocateChunk(StreamId id, long bytes) {
-        if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
+        if (StreamRoot.chunkTreeOrMarker(root()) == StreamRoot.NO_CHUNK && bytes <= CHUNK_BYTES_MAX) {
             resizeValue(StreamRoot.BYTES + bytes);
-            StreamRoot.setChunkId(root(), id.ms(), id.seq());
-            StreamRoot.setChunks(root(), StreamRoot.INLINE_CHUNK);
+            StreamRoot.setInlineChunkId(root(), id.ms(), id.seq());
+            StreamRoot.setChunkTreeOrMarker(root(), StreamRoot.INLINE_CHUNK);
             return StreamRoot.inlineChunk(root());
         }
-        if (StreamRoot.chunks(root()) == StreamRoot.INLINE_CHUNK) {
+        if (StreamRoot.chunkTreeOrMarker(root()) == StreamRoot.INLINE_CHUNK) {
             moveInlineChunkToTree();
         }
         long added = cache.allocate(bytes);
-        StreamRoot.setChunks(root(), tree.insert(StreamRoot.chunks(root()), id.ms(), id.seq(), added));
+        StreamRoot.setChunkTreeOrMarker(
+                root(), tree.insert(StreamRoot.chunkTreeOrMarker(root()), id.ms(), id.seq(), added));
         return added;
     }
 
@@ -300,13 +302,14 @@ public abstract class StreamEditor {
     private void moveInlineChunkToTree() {
         long inline = StreamRoot.inlineChunk(root());
         long block = StreamMemory.copyBlock(cache, inline, StreamChunk.blockBytes(inline));
-        StreamRoot.setChunks(root(), tree.insert(0, StreamRoot.chunkMs(root()), StreamRoot.chunkSeq(root()), block));
+        StreamRoot.setChunkTreeOrMarker(
+                root(), tree.insert(0, StreamRoot.inlineChunkIdMs(root()), StreamRoot.inlineChunkIdSeq(root()), block));
         resizeValue(StreamRoot.BYTES);
     }
 
     private void appendToChunk(StreamId id, IntFunction<Slice> words, int from, int pairs) {
-        long ms = id.ms() - chunkMs;
-        long seq = id.seq() - chunkSeq;
+        long ms = id.ms() - chunkBaseIdMs;
+        long seq = id.seq() - chunkBaseIdSeq;
         boolean isSame = StreamChunk.hasSameFields(chunk, words, from, pairs);
         long live = StreamChunk.liveCount(chunk) + 1;
         long deleted = StreamChunk.deletedCount(chunk);
@@ -324,46 +327,46 @@ public abstract class StreamEditor {
 
     /// Goes to the last chunk; returns whether there is one.
     private boolean goToLastChunk() {
-        return StreamRoot.hasTree(root())
-                ? goToChunkAtCursor(tree.seekLast(StreamRoot.chunks(root()), cursor))
+        return StreamRoot.hasChunkTree(root())
+                ? goToChunkAtCursor(tree.seekLast(StreamRoot.chunkTreeOrMarker(root()), cursor))
                 : goToInlineChunk();
     }
 
     private boolean goToFirstChunk() {
-        return StreamRoot.hasTree(root())
-                ? goToChunkAtCursor(cursor.seekFirst(StreamRoot.chunks(root())))
+        return StreamRoot.hasChunkTree(root())
+                ? goToChunkAtCursor(cursor.seekFirst(StreamRoot.chunkTreeOrMarker(root())))
                 : goToInlineChunk();
     }
 
     private boolean goToChunkAtCursor(boolean found) {
         if (found) {
             chunk = cursor.item();
-            chunkMs = cursor.keyHigh();
-            chunkSeq = cursor.keyLow();
+            chunkBaseIdMs = cursor.keyHigh();
+            chunkBaseIdSeq = cursor.keyLow();
         }
         return found;
     }
 
     private boolean goToInlineChunk() {
-        if (StreamRoot.chunks(root()) == StreamRoot.NO_CHUNK) {
+        if (StreamRoot.chunkTreeOrMarker(root()) == StreamRoot.NO_CHUNK) {
             return false;
         }
         chunk = StreamRoot.inlineChunk(root());
-        chunkMs = StreamRoot.chunkMs(root());
-        chunkSeq = StreamRoot.chunkSeq(root());
+        chunkBaseIdMs = StreamRoot.inlineChunkIdMs(root());
+        chunkBaseIdSeq = StreamRoot.inlineChunkIdSeq(root());
         return true;
     }
 
     /// Changes the size of the chunk's block and keeps its content, as far as it fits.
     private void resizeChunk(long bytes) {
-        if (!StreamRoot.hasTree(root())) {
+        if (!StreamRoot.hasChunkTree(root())) {
             resizeValue(StreamRoot.BYTES + bytes);
             chunk = StreamRoot.inlineChunk(root());
             return;
         }
         long resized = StreamMemory.resizeBlock(cache, chunk, StreamChunk.blockBytes(chunk), bytes);
         if (resized != chunk) {
-            tree.replaceItem(StreamRoot.chunks(root()), chunkMs, chunkSeq, chunk, resized);
+            tree.replaceItem(StreamRoot.chunkTreeOrMarker(root()), chunkBaseIdMs, chunkBaseIdSeq, chunk, resized);
             chunk = resized;
         }
     }
@@ -391,7 +394,7 @@ public abstract class StreamEditor {
     private void rebuildChunk() {
         long bytes = StreamChunk.blockBytes(chunk);
         long copy = StreamMemory.copyBlock(cache, chunk, bytes);
-        var remaining = scratchEntries.openChunk(copy, chunkMs, chunkSeq);
+        var remaining = scratchEntries.openDetachedChunk(copy, chunkBaseIdMs, chunkBaseIdSeq);
         IntFunction<Slice> words = remaining::nameOrValueAt;
         var last = lastIdOfChunk();
         removeChunk();
@@ -408,8 +411,8 @@ public abstract class StreamEditor {
     }
 
     private void appendPlaceholders(long count, StreamId id) {
-        long ms = id.ms() - chunkMs;
-        long seq = id.seq() - chunkSeq;
+        long ms = id.ms() - chunkBaseIdMs;
+        long seq = id.seq() - chunkBaseIdSeq;
         long live = StreamChunk.liveCount(chunk);
         resizeChunk(StreamChunk.blockBytes(chunk, live + count) + count * StreamChunk.placeholderBytes(ms, seq));
         StreamChunk.setCounts(chunk, live, count);
@@ -419,25 +422,27 @@ public abstract class StreamEditor {
     }
 
     private void removeChunk() {
-        if (StreamRoot.hasTree(root())) {
+        if (StreamRoot.hasChunkTree(root())) {
             cache.free(chunk, StreamChunk.blockBytes(chunk));
-            StreamRoot.setChunks(
-                    root(), tree.remove(StreamRoot.chunks(root()), chunkMs, chunkSeq, CountedTree.NO_ITEM));
+            StreamRoot.setChunkTreeOrMarker(
+                    root(),
+                    tree.remove(
+                            StreamRoot.chunkTreeOrMarker(root()), chunkBaseIdMs, chunkBaseIdSeq, CountedTree.NO_ITEM));
         } else {
-            StreamRoot.setChunks(root(), StreamRoot.NO_CHUNK);
+            StreamRoot.setChunkTreeOrMarker(root(), StreamRoot.NO_CHUNK);
             resizeValue(StreamRoot.BYTES);
         }
     }
 
     /// Deletes an entry of the current stream, which must exist; returns whether there was such an entry.
-    public boolean delete(StreamId id) {
+    public boolean deleteEntry(StreamId id) {
         if (!scratchEntries.open(tree, root(), id, id).next()) {
             return false;
         }
         countChange();
         chunk = scratchEntries.chunk();
-        chunkMs = scratchEntries.chunkMs();
-        chunkSeq = scratchEntries.chunkSeq();
+        chunkBaseIdMs = scratchEntries.chunkBaseIdMs();
+        chunkBaseIdSeq = scratchEntries.chunkBaseIdSeq();
         StreamChunk.markDeleted(chunk, scratchEntries.entryAddress());
         onEntriesMarkedDeleted(1);
         if (id.isAfter(StreamRoot.id(root(), StreamRoot.MAX_DELETED_ID_OFFSET))) {
@@ -454,8 +459,8 @@ public abstract class StreamEditor {
         StreamRoot.setId(
                 root(),
                 StreamRoot.FIRST_ID_OFFSET,
-                hasEntry ? scratchEntries.ms() : 0,
-                hasEntry ? scratchEntries.seq() : 0);
+                hasEntry ? scratchEntries.idMs() : 0,
+                hasEntry ? scratchEntries.idSeq() : 0);
     }
 
     /// Trims the current stream, if it exists; returns how many entries were removed.
@@ -463,8 +468,9 @@ public abstract class StreamEditor {
         if (!exists()) {
             return 0;
         }
-        long removed =
-                trim.references() == StreamTrim.References.ACKNOWLEDGED ? trimAcknowledged(trim) : trimChunks(trim);
+        long removed = trim.pendingEntryPolicy() == StreamTrim.References.ACKNOWLEDGED
+                ? trimAcknowledged(trim)
+                : trimChunks(trim);
         if (removed > 0) {
             countChange();
             updateFirstId();
@@ -474,7 +480,7 @@ public abstract class StreamEditor {
 
     private long trimChunks(StreamTrim trim) {
         long removed = 0;
-        boolean removesReferences = trim.references() == StreamTrim.References.DELETE;
+        boolean removesReferences = trim.pendingEntryPolicy() == StreamTrim.References.DELETE;
         while (isTooLong(trim, 0) && goToFirstChunk()) {
             long live = StreamChunk.liveCount(chunk);
             if (trim.limit() > 0 && removed + live > trim.limit()) {
@@ -514,17 +520,17 @@ public abstract class StreamEditor {
     /// The id of the chunk's last entry, which may be deleted.
     private StreamId lastIdOfChunk() {
         long ms = Listpack.next(StreamChunk.lastEntry(chunk));
-        return new StreamId(chunkMs + Listpack.number(ms), chunkSeq + Listpack.number(Listpack.next(ms)));
+        return new StreamId(chunkBaseIdMs + Listpack.number(ms), chunkBaseIdSeq + Listpack.number(Listpack.next(ms)));
     }
 
     private long trimInChunk(StreamTrim trim, boolean removesReferences) {
         long first = chunk;
         long flagged = 0;
         scratchEntries.openAll(root());
-        while (scratchEntries.next() && scratchEntries.chunk() == first && isToBeTrimmed(trim, flagged)) {
+        while (scratchEntries.next() && scratchEntries.chunk() == first && shouldTrimEntry(trim, flagged)) {
             StreamChunk.markDeleted(first, scratchEntries.entryAddress());
             if (removesReferences) {
-                groups.acknowledgeInAllGroups(scratchEntries.ms(), scratchEntries.seq());
+                groups.acknowledgeInAllGroups(scratchEntries.idMs(), scratchEntries.idSeq());
             }
             flagged++;
         }
@@ -534,7 +540,7 @@ public abstract class StreamEditor {
         return flagged;
     }
 
-    private boolean isToBeTrimmed(StreamTrim trim, long markedDeletedCount) {
+    private boolean shouldTrimEntry(StreamTrim trim, long markedDeletedCount) {
         return trim.isByMinId() ? scratchEntries.id().isBefore(trim.minId()) : isTooLong(trim, markedDeletedCount);
     }
 
@@ -542,7 +548,7 @@ public abstract class StreamEditor {
         long first = chunk;
         scratchEntries.openAll(root());
         while (scratchEntries.next() && scratchEntries.chunk() == first) {
-            groups.acknowledgeInAllGroups(scratchEntries.ms(), scratchEntries.seq());
+            groups.acknowledgeInAllGroups(scratchEntries.idMs(), scratchEntries.idSeq());
         }
     }
 
@@ -560,7 +566,7 @@ public abstract class StreamEditor {
                 break;
             }
             if (!groups.isNeededByAnyGroup(id)) {
-                delete(id);
+                deleteEntry(id);
                 removed++;
                 surplus--;
             }

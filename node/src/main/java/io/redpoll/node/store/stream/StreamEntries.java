@@ -28,8 +28,8 @@ public final class StreamEntries {
     // The current chunk, and two positions in its listpack: the first field name in its master entry, and the
     // start of the next entry.
     private long chunk;
-    private long chunkMs;
-    private long chunkSeq;
+    private long chunkBaseIdMs;
+    private long chunkBaseIdSeq;
     private long masterNamesAddress;
     private int masterNameCount;
     private long nextEntryAddress;
@@ -37,8 +37,8 @@ public final class StreamEntries {
     // The current entry, identified by the position of its flags, and the fields that were not read yet.
     private long entryAddress;
     private int flags;
-    private long ms;
-    private long seq;
+    private long idMs;
+    private long idSeq;
     private int fieldCount;
     private int fieldsLeft;
     private long readAddress;
@@ -50,15 +50,15 @@ public final class StreamEntries {
     StreamEntries openAll(long root) {
         setRange(StreamId.MIN, StreamId.MAX);
         isBackward = false;
-        if (begin(root)) {
-            cursor.seekFirst(StreamRoot.chunks(root));
+        if (resetIteration(root)) {
+            cursor.seekFirst(StreamRoot.chunkTreeOrMarker(root));
             enterChunkAtCursor();
         }
         return this;
     }
 
     /// Begins before the first entry of a chunk that belongs to no stream.
-    StreamEntries openChunk(long detached, long detachedMs, long detachedSeq) {
+    StreamEntries openDetachedChunk(long detached, long detachedMs, long detachedSeq) {
         setRange(StreamId.MIN, StreamId.MAX);
         isBackward = false;
         hasTree = false;
@@ -77,8 +77,8 @@ public final class StreamEntries {
                         StreamRoot.idSeq(root, StreamRoot.LAST_ID_OFFSET))
                 > 0) {
             chunk = 0; // the usual case for a reader that is up to date
-        } else if (begin(root)) {
-            long chunks = StreamRoot.chunks(root);
+        } else if (resetIteration(root)) {
+            long chunks = StreamRoot.chunkTreeOrMarker(root);
             if (!tree.seekAtMost(chunks, from.ms(), from.seq(), cursor)) {
                 cursor.seekFirst(chunks);
             }
@@ -92,7 +92,7 @@ public final class StreamEntries {
     boolean seek(CountedTree tree, long root, StreamId id) {
         if (chunk != 0
                 && entryAddress != 0
-                && StreamId.compare(ms, seq, id.ms(), id.seq()) < 0
+                && StreamId.compare(idMs, idSeq, id.ms(), id.seq()) < 0
                 && isInChunk(tree, root, id)) {
             setRange(id, id);
         } else {
@@ -103,15 +103,16 @@ public final class StreamEntries {
 
     private boolean isInChunk(CountedTree tree, long root, StreamId id) {
         return !hasTree
-                || (tree.seekAtMost(StreamRoot.chunks(root), id.ms(), id.seq(), cursor) && cursor.item() == chunk);
+                || (tree.seekAtMost(StreamRoot.chunkTreeOrMarker(root), id.ms(), id.seq(), cursor)
+                        && cursor.item() == chunk);
     }
 
     /// Begins after the last entry up to `from`, and goes back to `to`.
     StreamEntries openBackward(CountedTree tree, long root, StreamId from, StreamId to) {
         setRange(from, to);
         isBackward = true;
-        if (begin(root)) {
-            if (tree.seekAtMost(StreamRoot.chunks(root), from.ms(), from.seq(), cursor)) {
+        if (resetIteration(root)) {
+            if (tree.seekAtMost(StreamRoot.chunkTreeOrMarker(root), from.ms(), from.seq(), cursor)) {
                 enterChunkAtCursor();
             }
         }
@@ -127,12 +128,13 @@ public final class StreamEntries {
 
     /// Resets the iteration, and enters the stream's chunk if there is only one. Returns whether the chunks are in a
     /// tree.
-    private boolean begin(long root) {
+    private boolean resetIteration(long root) {
         entryAddress = 0;
         chunk = 0;
-        hasTree = StreamRoot.hasTree(root);
-        if (StreamRoot.chunks(root) == StreamRoot.INLINE_CHUNK) {
-            enterChunk(StreamRoot.inlineChunk(root), StreamRoot.chunkMs(root), StreamRoot.chunkSeq(root));
+        hasTree = StreamRoot.hasChunkTree(root);
+        if (StreamRoot.chunkTreeOrMarker(root) == StreamRoot.INLINE_CHUNK) {
+            enterChunk(
+                    StreamRoot.inlineChunk(root), StreamRoot.inlineChunkIdMs(root), StreamRoot.inlineChunkIdSeq(root));
         }
         return hasTree;
     }
@@ -147,12 +149,12 @@ public final class StreamEntries {
             return;
         }
         chunk = entered;
-        chunkMs = enteredMs;
-        chunkSeq = enteredSeq;
+        chunkBaseIdMs = enteredMs;
+        chunkBaseIdSeq = enteredSeq;
         entryAddress = 0;
         // A wide entry has its own chunk. A search for a later id need not walk over its fields.
         if (!isBackward
-                && StreamId.compare(chunkMs, chunkSeq, fromMs, fromSeq) < 0
+                && StreamId.compare(chunkBaseIdMs, chunkBaseIdSeq, fromMs, fromSeq) < 0
                 && StreamChunk.liveCount(chunk) + StreamChunk.deletedCount(chunk) == 1) {
             nextEntryAddress = 0;
             return;
@@ -174,10 +176,10 @@ public final class StreamEntries {
                 continue;
             }
             int order = isBackward ? -1 : 1;
-            if (order * StreamId.compare(ms, seq, fromMs, fromSeq) < 0) {
+            if (order * StreamId.compare(idMs, idSeq, fromMs, fromSeq) < 0) {
                 continue;
             }
-            if (order * StreamId.compare(ms, seq, toMs, toSeq) > 0) {
+            if (order * StreamId.compare(idMs, idSeq, toMs, toSeq) > 0) {
                 chunk = 0;
                 return false;
             }
@@ -232,9 +234,9 @@ public final class StreamEntries {
         entryAddress = address;
         flags = (int) Listpack.number(address);
         readAddress = Listpack.next(address);
-        ms = chunkMs + Listpack.number(readAddress);
+        idMs = chunkBaseIdMs + Listpack.number(readAddress);
         readAddress = Listpack.next(readAddress);
-        seq = chunkSeq + Listpack.number(readAddress);
+        idSeq = chunkBaseIdSeq + Listpack.number(readAddress);
         readAddress = Listpack.next(readAddress);
         if (hasMasterFields()) {
             fieldCount = masterNameCount;
@@ -250,21 +252,21 @@ public final class StreamEntries {
         return (flags & StreamChunk.FLAG_SAME_FIELDS) != 0;
     }
 
-    public long ms() {
-        return ms;
+    public long idMs() {
+        return idMs;
     }
 
-    public long seq() {
-        return seq;
+    public long idSeq() {
+        return idSeq;
     }
 
     public StreamId id() {
-        return new StreamId(ms, seq);
+        return new StreamId(idMs, idSeq);
     }
 
     /// The entry's id as text.
     public Slice idText() {
-        return idText.of(ms, seq);
+        return idText.of(idMs, idSeq);
     }
 
     /// Number of fields of the entry.
@@ -291,11 +293,11 @@ public final class StreamEntries {
     }
 
     public Slice fieldName() {
-        return nameText.of(nameAddress);
+        return nameText.ofEntry(nameAddress);
     }
 
-    public Slice value() {
-        return valueText.of(valueAddress);
+    public Slice fieldValue() {
+        return valueText.ofEntry(valueAddress);
     }
 
     /// The entry's names and values in alternation, by index. Fast only for ascending indexes.
@@ -306,7 +308,7 @@ public final class StreamEntries {
         while (fieldCount - fieldsLeft <= index / 2) {
             nextField();
         }
-        return index % 2 == 0 ? fieldName() : value();
+        return index % 2 == 0 ? fieldName() : fieldValue();
     }
 
     /// The chunk that contains the entry.
@@ -314,12 +316,12 @@ public final class StreamEntries {
         return chunk;
     }
 
-    long chunkMs() {
-        return chunkMs;
+    long chunkBaseIdMs() {
+        return chunkBaseIdMs;
     }
 
-    long chunkSeq() {
-        return chunkSeq;
+    long chunkBaseIdSeq() {
+        return chunkBaseIdSeq;
     }
 
     /// The listpack entry that holds the flags of the current stream entry.

@@ -19,7 +19,7 @@ public final class StreamGroup {
     /// The number of entries that were read is unknown.
     public static final long ENTRIES_READ_UNKNOWN = -1;
 
-    static final int FIELD_BYTES = 48;
+    static final int FIXED_FIELDS_BYTES = 48;
     static final int PENDING_ROOT_OFFSET = 32;
     static final int CONSUMERS_OFFSET = 40;
     static final int EARLIEST_DELIVERY_OFFSET = 48;
@@ -33,7 +33,7 @@ public final class StreamGroup {
     private long block;
 
     static long create(SlabCache cache, Slice name, StreamId last, long entriesRead) {
-        long block = NamedBlocks.create(cache, FIELD_BYTES, name);
+        long block = NamedBlocks.create(cache, FIXED_FIELDS_BYTES, name);
         setReadPosition(block, last.ms(), last.seq(), entriesRead);
         Memory.putLong(block + PENDING_ROOT_OFFSET, 0);
         Memory.putLong(block + CONSUMERS_OFFSET, 0);
@@ -47,7 +47,7 @@ public final class StreamGroup {
         Memory.putLong(block + ENTRIES_READ_OFFSET, entriesRead);
     }
 
-    StreamGroup point(long newBlock) {
+    StreamGroup pointAt(long newBlock) {
         block = newBlock;
         return this;
     }
@@ -86,12 +86,12 @@ public final class StreamGroup {
     }
 
     public long pendingCount() {
-        return CountedTree.count(pendingRoot());
+        return CountedTree.count(pendingTreeRoot());
     }
 
     /// An iterator over all pending entries of the group. All calls return the same object.
     public PendingEntries pendingEntries() {
-        return pendingEntries.openAll(pendingRoot());
+        return pendingEntries.openAll(pendingTreeRoot());
     }
 
     public int consumerCount() {
@@ -100,16 +100,16 @@ public final class StreamGroup {
 
     /// The consumer at an index, in the order of the names. All calls return the same object.
     public StreamConsumer consumer(int index) {
-        return consumer.point(AddressList.at(consumerList(), index));
+        return consumer.pointAt(AddressList.at(consumerList(), index));
     }
 
     /// Like [#consumer(int)]; null if there is none of that name.
     public @Nullable StreamConsumer findConsumer(Slice consumerName) {
         long found = NamedBlocks.find(consumerList(), consumerName);
-        return found == 0 ? null : consumer.point(found);
+        return found == 0 ? null : consumer.pointAt(found);
     }
 
-    long pendingRoot() {
+    long pendingTreeRoot() {
         return Memory.getLong(block + PENDING_ROOT_OFFSET);
     }
 

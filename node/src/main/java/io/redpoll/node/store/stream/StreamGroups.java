@@ -51,7 +51,7 @@ public final class StreamGroups {
     void clampAllEntriesRead() {
         long list = StreamRoot.groupList(stream.root());
         for (int i = 0; i < AddressList.count(list); i++) {
-            groupView.point(AddressList.at(list, i));
+            groupView.pointAt(AddressList.at(list, i));
             setReadPosition(groupView, groupView.lastDeliveredId(), groupView.entriesRead());
         }
     }
@@ -83,13 +83,13 @@ public final class StreamGroups {
                 group.block() + StreamGroup.CONSUMERS_OFFSET,
                 NamedBlocks.add(cache, group.consumerList(), consumer, name));
         stream.countChange();
-        return createdConsumer.point(consumer);
+        return createdConsumer.pointAt(consumer);
     }
 
     /// Removes a consumer with its pending entries.
     public void deleteConsumer(StreamGroup group, StreamConsumer consumer) {
-        long consumerPendingRoot = consumer.pendingRoot();
-        long groupPendingRoot = group.pendingRoot();
+        long consumerPendingRoot = consumer.pendingTreeRoot();
+        long groupPendingRoot = group.pendingTreeRoot();
         for (boolean hasEntry = cursor.seekFirst(consumerPendingRoot); hasEntry; hasEntry = cursor.next()) {
             groupPendingRoot = tree.remove(groupPendingRoot, cursor.keyHigh(), cursor.keyLow(), CountedTree.NO_ITEM);
             cache.free(cursor.item(), PendingEntries.RECORD_BYTES);
@@ -105,23 +105,23 @@ public final class StreamGroups {
 
     /// The pending entries of a group from an id on.
     public PendingEntries pendingFrom(StreamGroup group, StreamId from) {
-        return pendingEntries.openFrom(tree, group.pendingRoot(), from.ms(), from.seq());
+        return pendingEntries.openFrom(tree, group.pendingTreeRoot(), from.ms(), from.seq());
     }
 
     /// The pending entries of a consumer from an id on.
     public PendingEntries pendingFrom(StreamConsumer consumer, StreamId from) {
-        return pendingEntries.openFrom(tree, consumer.pendingRoot(), from.ms(), from.seq());
+        return pendingEntries.openFrom(tree, consumer.pendingTreeRoot(), from.ms(), from.seq());
     }
 
     /// The pending entry with that id; null if there is none.
     public @Nullable PendingEntries findPending(StreamGroup group, StreamId id) {
         var found = pendingFrom(group, id);
-        return found.next() && found.ms() == id.ms() && found.seq() == id.seq() ? found : null;
+        return found.next() && found.idMs() == id.ms() && found.idSeq() == id.seq() ? found : null;
     }
 
     /// The greatest id of a pending entry; there must be one.
     public StreamId lastPendingId(StreamGroup group) {
-        tree.seekLast(group.pendingRoot(), cursor);
+        tree.seekLast(group.pendingTreeRoot(), cursor);
         return new StreamId(cursor.keyHigh(), cursor.keyLow());
     }
 
@@ -130,20 +130,20 @@ public final class StreamGroups {
             StreamGroup group, StreamConsumer consumer, long ms, long seq, long deliveredMs, long deliveryCount) {
         stream.countChange();
         lowerEarliestDelivery(group, deliveredMs);
-        long groupPendingRoot = group.pendingRoot();
+        long groupPendingRoot = group.pendingTreeRoot();
         if (tree.find(groupPendingRoot, ms, seq, CountedTree.NO_ITEM, cursor)) {
             long record = cursor.item();
             long previousConsumer = PendingEntries.consumerBlock(record);
             PendingEntries.writeRecord(record, consumer.block(), deliveredMs, deliveryCount);
             if (previousConsumer != consumer.block()) {
-                removeFromConsumer(previousConsumer, ms, seq);
-                addToConsumer(consumer.block(), ms, seq, record);
+                removePendingFromConsumer(previousConsumer, ms, seq);
+                addPendingToConsumer(consumer.block(), ms, seq, record);
             }
             return;
         }
         long record = PendingEntries.createRecord(cache, consumer.block(), deliveredMs, deliveryCount);
         Memory.putLong(group.block() + StreamGroup.PENDING_ROOT_OFFSET, tree.insert(groupPendingRoot, ms, seq, record));
-        addToConsumer(consumer.block(), ms, seq, record);
+        addPendingToConsumer(consumer.block(), ms, seq, record);
     }
 
     /// Records another delivery to the same consumer.
@@ -164,12 +164,12 @@ public final class StreamGroups {
         Memory.putLong(group.block() + StreamGroup.EARLIEST_DELIVERY_OFFSET, ms);
     }
 
-    private void addToConsumer(long consumer, long ms, long seq, long record) {
+    private void addPendingToConsumer(long consumer, long ms, long seq, long record) {
         long at = consumer + StreamConsumer.PENDING_ROOT_OFFSET;
         Memory.putLong(at, tree.insert(Memory.getLong(at), ms, seq, record));
     }
 
-    private void removeFromConsumer(long consumer, long ms, long seq) {
+    private void removePendingFromConsumer(long consumer, long ms, long seq) {
         long at = consumer + StreamConsumer.PENDING_ROOT_OFFSET;
         Memory.putLong(at, tree.remove(Memory.getLong(at), ms, seq, CountedTree.NO_ITEM));
     }
@@ -187,7 +187,7 @@ public final class StreamGroups {
             return false;
         }
         Memory.putLong(at, groupPendingRoot);
-        removeFromConsumer(PendingEntries.consumerBlock(record), ms, seq);
+        removePendingFromConsumer(PendingEntries.consumerBlock(record), ms, seq);
         cache.free(record, PendingEntries.RECORD_BYTES);
         stream.countChange();
         return true;
@@ -205,9 +205,9 @@ public final class StreamGroups {
     public boolean isNeededByAnyGroup(StreamId id) {
         long list = StreamRoot.groupList(stream.root());
         for (int i = 0; i < AddressList.count(list); i++) {
-            groupView.point(AddressList.at(list, i));
+            groupView.pointAt(AddressList.at(list, i));
             if (id.isAfter(groupView.lastDeliveredId())
-                    || tree.find(groupView.pendingRoot(), id.ms(), id.seq(), CountedTree.NO_ITEM, cursor)) {
+                    || tree.find(groupView.pendingTreeRoot(), id.ms(), id.seq(), CountedTree.NO_ITEM, cursor)) {
                 return true;
             }
         }

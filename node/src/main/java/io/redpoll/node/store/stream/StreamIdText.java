@@ -9,18 +9,18 @@ import java.nio.charset.StandardCharsets;
 
 /// Converts ids of streams to text, one at a time.
 final class StreamIdText {
-    private final MemorySegment memory = Arena.ofAuto().allocate(2L * Numbers.LONG_LENGTH_MAX + 1);
+    private final MemorySegment textBuffer = Arena.ofAuto().allocate(2L * Numbers.LONG_LENGTH_MAX + 1);
     private final Slice view = new Slice();
 
     /// The id's text, valid until the next call.
     Slice of(long ms, long seq) {
-        long begin = memory.address();
-        long at = write(begin, ms);
+        long begin = textBuffer.address();
+        long at = writeNumber(begin, ms);
         Memory.putByte(at++, (byte) '-');
-        return view.point(begin, (int) (write(at, seq) - begin));
+        return view.point(begin, (int) (writeNumber(at, seq) - begin));
     }
 
-    private static long write(long at, long number) {
+    private static long writeNumber(long at, long number) {
         if (number >= 0) {
             return at + Numbers.write(at, number);
         }

@@ -10,34 +10,34 @@ import io.redpoll.platform.bytes.Slice;
 /// Frees and copies the parts of a stream that are stored outside its key's record.
 public final class StreamMemory {
     /// How many groups and producers an estimate visits. A command may need one for each of its keys.
-    private static final int VISITED_OWNERS_MAX = 1000;
+    private static final int SAMPLED_GROUPS_AND_PRODUCERS_MAX = 1000;
 
     private StreamMemory() {}
 
     /// About how many blocks there are to free. With too many groups or producers to visit, it is a high guess.
     public static long estimateBlocks(long root) {
-        long blocks = StreamRoot.hasTree(root) ? CountedTree.count(StreamRoot.chunks(root)) : 0;
+        long blocks = StreamRoot.hasChunkTree(root) ? CountedTree.count(StreamRoot.chunkTreeOrMarker(root)) : 0;
         long groups = StreamRoot.groupList(root);
         long producers = StreamRoot.producersBlock(root);
-        long owners = (long) AddressList.count(groups) + StreamProducers.count(producers);
-        if (owners > VISITED_OWNERS_MAX) {
-            return blocks + owners * VISITED_OWNERS_MAX;
+        long owners = (long) AddressList.count(groups) + StreamProducers.producerCount(producers);
+        if (owners > SAMPLED_GROUPS_AND_PRODUCERS_MAX) {
+            return blocks + owners * SAMPLED_GROUPS_AND_PRODUCERS_MAX;
         }
         for (int i = 0; i < AddressList.count(groups); i++) {
             long group = AddressList.at(groups, i);
             blocks += 1
-                    + CountedTree.count(pendingRoot(group))
+                    + CountedTree.count(pendingTreeRoot(group))
                     + AddressList.count(Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET));
         }
-        return blocks + StreamProducers.estimateBlocks(producers);
+        return blocks + StreamProducers.estimateBlocksToFree(producers);
     }
 
     /// The total size of a stream in bytes.
     public static long bytes(long root) {
         long bytes = 0;
-        if (StreamRoot.hasTree(root)) {
-            long chunks = StreamRoot.chunks(root);
-            bytes += CountedTree.bytes(chunks);
+        if (StreamRoot.hasChunkTree(root)) {
+            long chunks = StreamRoot.chunkTreeOrMarker(root);
+            bytes += CountedTree.allocatedBytes(chunks);
             var cursor = new TreeCursor();
             for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
                 bytes += SizeClass.roundUp(StreamChunk.blockBytes(cursor.item()));
@@ -47,26 +47,26 @@ public final class StreamMemory {
         for (int i = 0; i < AddressList.count(groups); i++) {
             bytes += bytesOfGroup(AddressList.at(groups, i));
         }
-        return bytes + AddressList.bytes(groups) + StreamProducers.bytes(StreamRoot.producersBlock(root));
+        return bytes + AddressList.bytes(groups) + StreamProducers.allocatedBytes(StreamRoot.producersBlock(root));
     }
 
     private static long bytesOfGroup(long group) {
-        long pending = pendingRoot(group);
+        long pending = pendingTreeRoot(group);
         long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
         long bytes = SizeClass.roundUp(NamedBlocks.bytes(group)) + AddressList.bytes(consumers);
-        bytes += CountedTree.bytes(pending)
+        bytes += CountedTree.allocatedBytes(pending)
                 + CountedTree.count(pending) * SizeClass.roundUp(PendingEntries.RECORD_BYTES);
         for (int i = 0; i < AddressList.count(consumers); i++) {
             long consumer = AddressList.at(consumers, i);
             bytes += SizeClass.roundUp(NamedBlocks.bytes(consumer))
-                    + CountedTree.bytes(Memory.getLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET));
+                    + CountedTree.allocatedBytes(Memory.getLong(consumer + StreamConsumer.PENDING_ROOT_OFFSET));
         }
         return bytes;
     }
 
     public static void free(SlabCache cache, long root) {
-        if (StreamRoot.hasTree(root)) {
-            long chunks = StreamRoot.chunks(root);
+        if (StreamRoot.hasChunkTree(root)) {
+            long chunks = StreamRoot.chunkTreeOrMarker(root);
             var cursor = new TreeCursor();
             for (boolean hasEntry = cursor.seekFirst(chunks); hasEntry; hasEntry = cursor.next()) {
                 cache.free(cursor.item(), StreamChunk.blockBytes(cursor.item()));
@@ -84,10 +84,10 @@ public final class StreamMemory {
     /// Frees a group with its consumers and their pending entries.
     static void freeGroup(SlabCache cache, long group) {
         var cursor = new TreeCursor();
-        for (boolean hasEntry = cursor.seekFirst(pendingRoot(group)); hasEntry; hasEntry = cursor.next()) {
+        for (boolean hasEntry = cursor.seekFirst(pendingTreeRoot(group)); hasEntry; hasEntry = cursor.next()) {
             cache.free(cursor.item(), PendingEntries.RECORD_BYTES);
         }
-        CountedTree.free(cache, pendingRoot(group));
+        CountedTree.free(cache, pendingTreeRoot(group));
         long consumers = Memory.getLong(group + StreamGroup.CONSUMERS_OFFSET);
         for (int i = 0; i < AddressList.count(consumers); i++) {
             long consumer = AddressList.at(consumers, i);
@@ -98,15 +98,15 @@ public final class StreamMemory {
         NamedBlocks.free(cache, group);
     }
 
-    private static long pendingRoot(long group) {
+    private static long pendingTreeRoot(long group) {
         return Memory.getLong(group + StreamGroup.PENDING_ROOT_OFFSET);
     }
 
     /// Completes a deep copy: after the bytes of a root were copied, duplicates everything that it points to.
     public static void copy(SlabCache cache, long root) {
         var tree = new CountedTree(cache, 16);
-        if (StreamRoot.hasTree(root)) {
-            StreamRoot.setChunks(root, copyChunks(cache, tree, StreamRoot.chunks(root)));
+        if (StreamRoot.hasChunkTree(root)) {
+            StreamRoot.setChunkTreeOrMarker(root, copyChunks(cache, tree, StreamRoot.chunkTreeOrMarker(root)));
         }
         long groups = StreamRoot.groupList(root);
         long copied = 0;
@@ -146,7 +146,7 @@ public final class StreamMemory {
                     hasEntry = cursor.next()) {
                 long record = cursor.item();
                 long copied = PendingEntries.createRecord(
-                        cache, consumer, PendingEntries.deliveredMs(record), PendingEntries.deliveryCount(record));
+                        cache, consumer, PendingEntries.deliveredAtMs(record), PendingEntries.deliveryCount(record));
                 own = tree.insert(own, cursor.keyHigh(), cursor.keyLow(), copied);
                 pending = tree.insert(pending, cursor.keyHigh(), cursor.keyLow(), copied);
             }

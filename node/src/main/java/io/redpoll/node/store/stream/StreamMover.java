@@ -18,7 +18,7 @@ public final class StreamMover {
 
     /// A consumer with more pending entries stays, because all of them must change in one step. They take more memory
     /// than the region that the consumer keeps from being freed. At the memory limit, it moves nevertheless.
-    private static final int MOVABLE_PENDING_MAX = 32_768;
+    private static final int MOVABLE_PENDING_ENTRIES_MAX = 32_768;
 
     private final BlockMover mover;
     private final CountedTree tree;
@@ -29,7 +29,7 @@ public final class StreamMover {
     private int groupIndex;
     private int consumerIndex;
     private int producerIndex;
-    private long rank;
+    private long resumeRank;
 
     public StreamMover(SlabCache cache, BlockMover mover) {
         this.mover = mover;
@@ -37,11 +37,11 @@ public final class StreamMover {
     }
 
     /// Starts with another stream.
-    public void begin() {
+    public void beginStream() {
         groupIndex = BEFORE_FIRST;
         consumerIndex = BEFORE_FIRST;
         producerIndex = 0;
-        rank = 0;
+        resumeRank = 0;
     }
 
     /// Moves about [BlockMover#BLOCKS_PER_STEP] blocks, and returns whether there may be more.
@@ -54,7 +54,7 @@ public final class StreamMover {
             if (groupIndex == BEFORE_FIRST) {
                 moveChunks(root);
             } else if (consumerIndex == BEFORE_FIRST) {
-                moveGroup(NamedBlocks.move(mover, StreamRoot.groupList(root), groupIndex));
+                moveGroup(NamedBlocks.defragBlock(mover, StreamRoot.groupList(root), groupIndex));
             } else {
                 moveConsumer(AddressList.at(StreamRoot.groupList(root), groupIndex));
             }
@@ -63,17 +63,19 @@ public final class StreamMover {
     }
 
     private void moveChunks(long root) {
-        long chunks = StreamRoot.hasTree(root) ? StreamRoot.chunks(root) : 0;
-        if (rank >= CountedTree.count(chunks)) {
-            StreamRoot.setGroupList(root, AddressList.move(mover, StreamRoot.groupList(root)));
+        long chunks = StreamRoot.hasChunkTree(root) ? StreamRoot.chunkTreeOrMarker(root) : 0;
+        if (resumeRank >= CountedTree.count(chunks)) {
+            StreamRoot.setGroupList(root, AddressList.defrag(mover, StreamRoot.groupList(root)));
             groupIndex++;
-            rank = 0;
+            resumeRank = 0;
             return;
         }
-        chunks = tree.move(mover, chunks, rank);
-        StreamRoot.setChunks(root, chunks);
-        for (tree.seekRank(chunks, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
-            replaceItem(
+        chunks = tree.defragmentPathToRank(mover, chunks, resumeRank);
+        StreamRoot.setChunkTreeOrMarker(root, chunks);
+        for (tree.seekRank(chunks, resumeRank, cursor);
+                resumeRank < tree.rankAfterDefragmentedLeaf();
+                resumeRank++, cursor.next()) {
+            replaceItemAtCursor(
                     chunks, cursor.item(), mover.moveIfNeeded(cursor.item(), StreamChunk.blockBytes(cursor.item())));
         }
     }
@@ -81,15 +83,16 @@ public final class StreamMover {
     /// Moves one leaf of the group's tree. The records move with their consumers.
     private void moveGroup(long block) {
         long pending = Memory.getLong(block + StreamGroup.PENDING_ROOT_OFFSET);
-        if (rank < CountedTree.count(pending)) {
-            Memory.putLong(block + StreamGroup.PENDING_ROOT_OFFSET, tree.move(mover, pending, rank));
-            rank = tree.rankAfterMove();
+        if (resumeRank < CountedTree.count(pending)) {
+            Memory.putLong(
+                    block + StreamGroup.PENDING_ROOT_OFFSET, tree.defragmentPathToRank(mover, pending, resumeRank));
+            resumeRank = tree.rankAfterDefragmentedLeaf();
             return;
         }
         long list = block + StreamGroup.CONSUMERS_OFFSET;
-        Memory.putLong(list, AddressList.move(mover, Memory.getLong(list)));
+        Memory.putLong(list, AddressList.defrag(mover, Memory.getLong(list)));
         consumerIndex++;
-        rank = 0;
+        resumeRank = 0;
     }
 
     private void moveConsumer(long groupBlock) {
@@ -97,47 +100,49 @@ public final class StreamMover {
         if (consumerIndex >= AddressList.count(consumers)) {
             groupIndex++;
             consumerIndex = BEFORE_FIRST;
-            rank = 0;
+            resumeRank = 0;
             return;
         }
         long block = AddressList.at(consumers, consumerIndex);
         long pending = Memory.getLong(block + StreamConsumer.PENDING_ROOT_OFFSET);
-        if (rank < CountedTree.count(pending)) {
-            pending = tree.move(mover, pending, rank);
+        if (resumeRank < CountedTree.count(pending)) {
+            pending = tree.defragmentPathToRank(mover, pending, resumeRank);
             Memory.putLong(block + StreamConsumer.PENDING_ROOT_OFFSET, pending);
             movePendingRecords(pending, Memory.getLong(groupBlock + StreamGroup.PENDING_ROOT_OFFSET));
             return;
         }
-        if (CountedTree.count(pending) <= MOVABLE_PENDING_MAX || MemoryCeiling.isNearLimitWith(0)) {
-            long moved = NamedBlocks.move(mover, consumers, consumerIndex);
+        if (CountedTree.count(pending) <= MOVABLE_PENDING_ENTRIES_MAX || MemoryCeiling.isNearLimitWith(0)) {
+            long moved = NamedBlocks.defragBlock(mover, consumers, consumerIndex);
             for (boolean hasEntry = moved != block && cursor.seekFirst(pending); hasEntry; hasEntry = cursor.next()) {
                 PendingEntries.setConsumer(cursor.item(), moved);
             }
         }
         consumerIndex++;
-        rank = 0;
+        resumeRank = 0;
     }
 
     /// Moves the records of the leaf that was moved last.
     private void movePendingRecords(long consumerPendingRoot, long groupPendingRoot) {
-        for (tree.seekRank(consumerPendingRoot, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
+        for (tree.seekRank(consumerPendingRoot, resumeRank, cursor);
+                resumeRank < tree.rankAfterDefragmentedLeaf();
+                resumeRank++, cursor.next()) {
             long record = cursor.item();
             long moved = mover.moveIfNeeded(record, PendingEntries.RECORD_BYTES);
-            replaceItem(consumerPendingRoot, record, moved);
-            replaceItem(groupPendingRoot, record, moved);
+            replaceItemAtCursor(consumerPendingRoot, record, moved);
+            replaceItemAtCursor(groupPendingRoot, record, moved);
         }
     }
 
     /// Returns whether there may be more after the mover has seen `seenBlocksMax` blocks.
     private boolean moveProducers(long root, long seenBlocksMax) {
-        long block = mover.moveIfNeeded(StreamRoot.producersBlock(root), StreamProducers.BYTES);
+        long block = mover.moveIfNeeded(StreamRoot.producersBlock(root), StreamProducers.BLOCK_BYTES);
         StreamRoot.setProducersBlock(root, block);
-        long list = AddressList.move(mover, Memory.getLong(block + StreamProducers.PRODUCER_LIST_OFFSET));
+        long list = AddressList.defrag(mover, Memory.getLong(block + StreamProducers.PRODUCER_LIST_OFFSET));
         Memory.putLong(block + StreamProducers.PRODUCER_LIST_OFFSET, list);
         while (producerIndex < AddressList.count(list)) {
-            if (!moveIds(NamedBlocks.move(mover, list, producerIndex))) {
+            if (!moveProducerIds(NamedBlocks.defragBlock(mover, list, producerIndex))) {
                 producerIndex++;
-                rank = 0;
+                resumeRank = 0;
             }
             if (mover.checkedCount() >= seenBlocksMax) {
                 return true;
@@ -147,27 +152,30 @@ public final class StreamMover {
     }
 
     /// Moves one leaf of a producer's tree with its ids; returns false if there was none left.
-    private boolean moveIds(long block) {
+    private boolean moveProducerIds(long block) {
         long byEntry = StreamProducers.idsByEntry(block);
-        if (rank >= CountedTree.count(byEntry)) {
+        if (resumeRank >= CountedTree.count(byEntry)) {
             return false;
         }
-        long byName = AddressList.move(mover, StreamProducers.idsByName(block));
+        long byName = AddressList.defrag(mover, StreamProducers.idsByName(block));
         Memory.putLong(block + StreamProducers.IDS_BY_NAME_OFFSET, byName);
-        byEntry = tree.move(mover, byEntry, rank);
+        byEntry = tree.defragmentPathToRank(mover, byEntry, resumeRank);
         Memory.putLong(block + StreamProducers.IDS_BY_ENTRY_OFFSET, byEntry);
-        for (tree.seekRank(byEntry, rank, cursor); rank < tree.rankAfterMove(); rank++, cursor.next()) {
+        for (tree.seekRank(byEntry, resumeRank, cursor);
+                resumeRank < tree.rankAfterDefragmentedLeaf();
+                resumeRank++, cursor.next()) {
             long id = cursor.item();
-            replaceItem(
+            replaceItemAtCursor(
                     byEntry,
                     id,
-                    NamedBlocks.move(mover, byName, NamedBlocks.insertionIndex(byName, NamedBlocks.name(id, name))));
+                    NamedBlocks.defragBlock(
+                            mover, byName, NamedBlocks.insertionIndex(byName, NamedBlocks.name(id, name))));
         }
         return true;
     }
 
     /// Changes the entry with the cursor's key.
-    private void replaceItem(long root, long item, long moved) {
+    private void replaceItemAtCursor(long root, long item, long moved) {
         if (moved != item) {
             tree.replaceItem(root, cursor.keyHigh(), cursor.keyLow(), item, moved);
         }

@@ -29,13 +29,13 @@ public final class StreamProducers {
         void visit(Slice producer, Slice id, StreamId entry);
     }
 
-    static final int BYTES = 40;
+    static final int BLOCK_BYTES = 40;
     static final int RETENTION_OFFSET = 0;
-    static final int IDS_MAX_OFFSET = 4;
+    static final int IDS_PER_PRODUCER_MAX_OFFSET = 4;
     static final int IDS_ADDED_OFFSET = 8;
-    static final int DUPLICATES_OFFSET = 16;
+    static final int DUPLICATE_COUNT_OFFSET = 16;
     static final int PRODUCER_LIST_OFFSET = 24;
-    static final int NEXT_TO_CLEAN_OFFSET = 32;
+    static final int NEXT_PRODUCER_TO_CLEAN_OFFSET = 32;
 
     static final int PRODUCER_BYTES = 16;
     static final int IDS_BY_ENTRY_OFFSET = 8;
@@ -48,7 +48,7 @@ public final class StreamProducers {
     private final Slice idName = new Slice();
     private long block;
 
-    StreamProducers point(long newBlock) {
+    StreamProducers pointTo(long newBlock) {
         block = newBlock;
         return this;
     }
@@ -59,8 +59,8 @@ public final class StreamProducers {
     }
 
     /// How many ids are kept for each producer.
-    public int idsMax() {
-        return Memory.getInt(block + IDS_MAX_OFFSET);
+    public int idsPerProducerMax() {
+        return Memory.getInt(block + IDS_PER_PRODUCER_MAX_OFFSET);
     }
 
     /// How many ids were ever added.
@@ -70,17 +70,17 @@ public final class StreamProducers {
 
     /// How many entries were sent again.
     public long duplicateCount() {
-        return Memory.getLong(block + DUPLICATES_OFFSET);
+        return Memory.getLong(block + DUPLICATE_COUNT_OFFSET);
     }
 
-    public int count() {
+    public int producerCount() {
         return AddressList.count(producerList());
     }
 
     /// Number of ids of all producers.
     public long idCount() {
         long ids = 0;
-        for (int i = 0; i < count(); i++) {
+        for (int i = 0; i < producerCount(); i++) {
             ids += idCount(i);
         }
         return ids;
@@ -103,7 +103,7 @@ public final class StreamProducers {
     }
 
     /// The name of the producer at an index.
-    public Slice name(int producerIndex) {
+    public Slice producerName(int producerIndex) {
         return NamedBlocks.name(AddressList.at(producerList(), producerIndex), producerName);
     }
 
@@ -124,27 +124,27 @@ public final class StreamProducers {
     }
 
     /// Number of producers in a block, which may be 0.
-    static int count(long block) {
+    static int producerCount(long block) {
         return block == 0 ? 0 : AddressList.count(Memory.getLong(block + PRODUCER_LIST_OFFSET));
     }
 
     /// About how many blocks there are to free.
-    static long estimateBlocks(long block) {
-        return block == 0 ? 0 : new StreamProducers().point(block).idCount();
+    static long estimateBlocksToFree(long block) {
+        return block == 0 ? 0 : new StreamProducers().pointTo(block).idCount();
     }
 
-    static long bytes(long block) {
+    static long allocatedBytes(long block) {
         if (block == 0) {
             return 0;
         }
         long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
-        long bytes = SizeClass.roundUp(BYTES) + AddressList.bytes(list);
+        long bytes = SizeClass.roundUp(BLOCK_BYTES) + AddressList.bytes(list);
         for (int i = 0; i < AddressList.count(list); i++) {
             long producer = AddressList.at(list, i);
             long ids = idsByName(producer);
             bytes += SizeClass.roundUp(NamedBlocks.bytes(producer))
                     + AddressList.bytes(ids)
-                    + CountedTree.bytes(idsByEntry(producer));
+                    + CountedTree.allocatedBytes(idsByEntry(producer));
             for (int k = 0; k < AddressList.count(ids); k++) {
                 bytes += SizeClass.roundUp(NamedBlocks.bytes(AddressList.at(ids, k)));
             }
@@ -155,7 +155,7 @@ public final class StreamProducers {
     static void free(SlabCache cache, long block) {
         if (block != 0) {
             freeProducerList(cache, Memory.getLong(block + PRODUCER_LIST_OFFSET));
-            cache.free(block, BYTES);
+            cache.free(block, BLOCK_BYTES);
         }
     }
 
@@ -182,7 +182,7 @@ public final class StreamProducers {
         if (block == 0) {
             return 0;
         }
-        long copy = StreamMemory.copyBlock(cache, block, BYTES);
+        long copy = StreamMemory.copyBlock(cache, block, BLOCK_BYTES);
         long list = Memory.getLong(block + PRODUCER_LIST_OFFSET);
         long copied = 0;
         var name = new Slice();

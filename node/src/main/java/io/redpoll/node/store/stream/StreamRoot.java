@@ -37,14 +37,14 @@ final class StreamRoot {
     private static final int CHUNKS_OFFSET = 64;
     private static final int GROUPS_OFFSET = 72;
     private static final int PRODUCERS_OFFSET = 80;
-    private static final int CHUNK_ID_OFFSET = 88;
-    private static final int WIDEST_ENTRY_OFFSET = 104;
-    private static final int LARGEST_ENTRY_OFFSET = 108;
+    private static final int INLINE_CHUNK_ID_OFFSET = 88;
+    private static final int WIDEST_ENTRY_FIELDS_OFFSET = 104;
+    private static final int LARGEST_ENTRY_BYTES_OFFSET = 108;
 
     private StreamRoot() {}
 
     /// Writes the root of an empty stream.
-    static void create(long root) {
+    static void initEmpty(long root) {
         for (int i = 0; i < BYTES; i += 8) {
             Memory.putLong(root + i, 0);
         }
@@ -85,29 +85,29 @@ final class StreamRoot {
     }
 
     static int widestEntryFields(long root) {
-        return Memory.getInt(root + WIDEST_ENTRY_OFFSET);
+        return Memory.getInt(root + WIDEST_ENTRY_FIELDS_OFFSET);
     }
 
     static int largestEntryBytes(long root) {
-        return Memory.getInt(root + LARGEST_ENTRY_OFFSET);
+        return Memory.getInt(root + LARGEST_ENTRY_BYTES_OFFSET);
     }
 
-    static void trackEntrySize(long root, int fields, long bytes) {
-        Memory.putInt(root + WIDEST_ENTRY_OFFSET, Math.max(widestEntryFields(root), fields));
-        Memory.putInt(root + LARGEST_ENTRY_OFFSET, Math.clamp(bytes, largestEntryBytes(root), Integer.MAX_VALUE));
+    static void updateLargestEntrySize(long root, int fields, long bytes) {
+        Memory.putInt(root + WIDEST_ENTRY_FIELDS_OFFSET, Math.max(widestEntryFields(root), fields));
+        Memory.putInt(root + LARGEST_ENTRY_BYTES_OFFSET, Math.clamp(bytes, largestEntryBytes(root), Integer.MAX_VALUE));
     }
 
-    static long chunks(long root) {
+    static long chunkTreeOrMarker(long root) {
         return Memory.getLong(root + CHUNKS_OFFSET);
     }
 
-    static void setChunks(long root, long chunks) {
+    static void setChunkTreeOrMarker(long root, long chunks) {
         Memory.putLong(root + CHUNKS_OFFSET, chunks);
     }
 
     /// Whether the chunks are in a tree.
-    static boolean hasTree(long root) {
-        return chunks(root) > INLINE_CHUNK;
+    static boolean hasChunkTree(long root) {
+        return chunkTreeOrMarker(root) > INLINE_CHUNK;
     }
 
     static long groupList(long root) {
@@ -126,17 +126,17 @@ final class StreamRoot {
         Memory.putLong(root + PRODUCERS_OFFSET, producers);
     }
 
-    static long chunkMs(long root) {
-        return Memory.getLong(root + CHUNK_ID_OFFSET);
+    static long inlineChunkIdMs(long root) {
+        return Memory.getLong(root + INLINE_CHUNK_ID_OFFSET);
     }
 
-    static long chunkSeq(long root) {
-        return Memory.getLong(root + CHUNK_ID_OFFSET + 8);
+    static long inlineChunkIdSeq(long root) {
+        return Memory.getLong(root + INLINE_CHUNK_ID_OFFSET + 8);
     }
 
-    static void setChunkId(long root, long ms, long seq) {
-        Memory.putLong(root + CHUNK_ID_OFFSET, ms);
-        Memory.putLong(root + CHUNK_ID_OFFSET + 8, seq);
+    static void setInlineChunkId(long root, long ms, long seq) {
+        Memory.putLong(root + INLINE_CHUNK_ID_OFFSET, ms);
+        Memory.putLong(root + INLINE_CHUNK_ID_OFFSET + 8, seq);
     }
 
     static long inlineChunk(long root) {

@@ -17,7 +17,7 @@ import io.redpoll.platform.bytes.Memory;
 ///
 /// Entries added in ascending or descending order fill the leaves completely; entries added at random fill about two
 /// thirds. A node that is less than a third full is merged with a neighbour or takes entries from it. No method except
-/// [#free(SlabCache, long)] and [#bytes(long)] takes longer than logarithmic time, or allocates on the heap.
+/// [#free(SlabCache, long)] and [#allocatedBytes(long)] takes longer than logarithmic time, or allocates on the heap.
 public class CountedTree {
     /// The result of a search that finds no item.
     public static final long NO_ITEM = 0;
@@ -45,8 +45,8 @@ public class CountedTree {
     // The path of the last descent: its nodes, and the index in each of them.
     private final long[] pathNodes = new long[DEPTH_MAX];
     private final int[] pathIndexes = new int[DEPTH_MAX];
-    private int depth;
-    private long leaf;
+    private int pathDepth;
+    private long foundLeaf;
     private int indexInLeaf;
 
     private long removedItem;
@@ -77,31 +77,32 @@ public class CountedTree {
     /// @return the new root
     public long insert(long root, long keyHigh, long keyLow, long item) {
         if (root == 0) {
-            long added = TreeNode.create(cache, 0, keyBytes, TreeNode.capacityFor(1, keyBytes));
+            long added = TreeNode.create(cache, 0, keyBytes, TreeNode.rootLeafCapacityFor(1, keyBytes));
             TreeNode.setCount(added, 1);
-            write(added, 0, keyHigh, keyLow, item);
+            writeEntry(added, 0, keyHigh, keyLow, item);
             return added;
         }
         setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
-        descend(root);
-        assert !isFound() : "an entry was added twice";
-        if (TreeNode.count(leaf) == TreeNode.capacity(leaf)) {
-            if (TreeNode.capacity(leaf) == leafCapacity) {
+        descendToTarget(root);
+        assert !isTargetFound() : "an entry was added twice";
+        if (TreeNode.count(foundLeaf) == TreeNode.capacity(foundLeaf)) {
+            if (TreeNode.capacity(foundLeaf) == leafCapacity) {
                 return insertWithSplit(root, item);
             }
-            int count = TreeNode.count(leaf);
-            leaf = resizeRootLeaf(leaf, count + 1 + (count >>> 1));
+            int count = TreeNode.count(foundLeaf);
+            foundLeaf = resizeRootLeaf(foundLeaf, count + 1 + (count >>> 1));
         }
-        TreeNode.insertGap(leaf, indexInLeaf);
-        write(leaf, indexInLeaf, keyHigh, keyLow, item);
-        if (depth == 0) {
-            return leaf;
+        TreeNode.insertGap(foundLeaf, indexInLeaf);
+        writeEntry(foundLeaf, indexInLeaf, keyHigh, keyLow, item);
+        if (pathDepth == 0) {
+            return foundLeaf;
         }
         boolean isFirst = indexInLeaf == 0;
-        for (int d = depth - 1; d >= 0; d--) {
+        for (int d = pathDepth - 1; d >= 0; d--) {
             TreeNode.addEntriesBelow(pathNodes[d], pathIndexes[d], 1);
             if (isFirst) {
-                TreeNode.copyFirstEntryOfChild(pathNodes[d], pathIndexes[d], d == depth - 1 ? leaf : pathNodes[d + 1]);
+                TreeNode.copyFirstEntryOfChild(
+                        pathNodes[d], pathIndexes[d], d == pathDepth - 1 ? foundLeaf : pathNodes[d + 1]);
                 isFirst = pathIndexes[d] == 0;
             }
         }
@@ -119,19 +120,19 @@ public class CountedTree {
             return 0;
         }
         setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
-        descend(root);
-        if (!isFound()) {
+        descendToTarget(root);
+        if (!isTargetFound()) {
             return root;
         }
-        removedItem = item(leaf, indexInLeaf);
+        removedItem = item(foundLeaf, indexInLeaf);
         return removeEntries(root, 1);
     }
 
     /// Moves the nodes on the path to the entry at a rank, if they are in regions that are being emptied.
     ///
-    /// @return the new root; [#rankAfterMove()] then returns the first rank of the next leaf
-    public long move(BlockMover mover, long root, long rank) {
-        long top = mover.moveIfNeeded(root, TreeNode.bytes(root));
+    /// @return the new root; [#rankAfterDefragmentedLeaf()] then returns the first rank of the next leaf
+    public long defragmentPathToRank(BlockMover mover, long root, long rank) {
+        long top = mover.moveIfNeeded(root, TreeNode.allocatedBytes(root));
         long node = top;
         long left = rank;
         while (TreeNode.level(node) > 0) {
@@ -141,14 +142,14 @@ public class CountedTree {
                 left -= below;
                 below = TreeNode.entriesBelow(node, ++child);
             }
-            node = TreeNode.moveChild(mover, node, child);
+            node = TreeNode.relocateChild(mover, node, child);
         }
         rankAfterMove = rank - left + TreeNode.count(node);
         return top;
     }
 
-    /// The rank after the leaf that [#move(BlockMover, long, long)] has reached.
-    public long rankAfterMove() {
+    /// The rank after the leaf that [#defragmentPathToRank(BlockMover, long, long)] has reached.
+    public long rankAfterDefragmentedLeaf() {
         return rankAfterMove;
     }
 
@@ -166,7 +167,7 @@ public class CountedTree {
         long after = root;
         while (left > 0) {
             descendToRank(after, rank);
-            int taken = (int) Math.min(left, TreeNode.count(leaf) - indexInLeaf);
+            int taken = (int) Math.min(left, TreeNode.count(foundLeaf) - indexInLeaf);
             after = removeEntries(after, taken);
             left -= taken;
         }
@@ -177,12 +178,13 @@ public class CountedTree {
     /// comparisons.
     public void replaceItem(long root, long keyHigh, long keyLow, long item, long replacement) {
         setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
-        descend(root);
-        assert isFound() : "no entry to replace";
-        Memory.putLong(TreeNode.entry(leaf, indexInLeaf) + keyBytes, replacement);
+        descendToTarget(root);
+        assert isTargetFound() : "no entry to replace";
+        Memory.putLong(TreeNode.entryAddress(foundLeaf, indexInLeaf) + keyBytes, replacement);
         boolean isFirst = indexInLeaf == 0;
-        for (int d = depth - 1; d >= 0 && isFirst; d--) {
-            TreeNode.copyFirstEntryOfChild(pathNodes[d], pathIndexes[d], d == depth - 1 ? leaf : pathNodes[d + 1]);
+        for (int d = pathDepth - 1; d >= 0 && isFirst; d--) {
+            TreeNode.copyFirstEntryOfChild(
+                    pathNodes[d], pathIndexes[d], d == pathDepth - 1 ? foundLeaf : pathNodes[d + 1]);
             isFirst = pathIndexes[d] == 0;
         }
     }
@@ -196,9 +198,9 @@ public class CountedTree {
             return false;
         }
         setSearchTarget(keyHigh, keyLow, Tie.BY_ITEM, item);
-        descend(root);
-        cursor.moveToOrNext(leaf, indexInLeaf);
-        return isFound();
+        descendToTarget(root);
+        cursor.moveToEntryOrNextLeaf(foundLeaf, indexInLeaf);
+        return isTargetFound();
     }
 
     /// Goes to the first entry with the key or a greater one.
@@ -208,8 +210,8 @@ public class CountedTree {
             return false;
         }
         setSearchTarget(keyHigh, keyLow, Tie.BEHIND, NO_ITEM);
-        descend(root);
-        return cursor.moveToOrNext(leaf, indexInLeaf);
+        descendToTarget(root);
+        return cursor.moveToEntryOrNextLeaf(foundLeaf, indexInLeaf);
     }
 
     /// Goes to the last entry with the key or a smaller one.
@@ -219,8 +221,8 @@ public class CountedTree {
             return false;
         }
         setSearchTarget(keyHigh, keyLow, Tie.BEFORE, NO_ITEM);
-        descend(root);
-        return cursor.moveToOrPrevious(leaf, indexInLeaf - 1);
+        descendToTarget(root);
+        return cursor.moveToEntryOrPreviousLeaf(foundLeaf, indexInLeaf - 1);
     }
 
     /// Number of entries before an entry, which need not exist.
@@ -247,7 +249,7 @@ public class CountedTree {
             return false;
         }
         descendToRank(root, rank);
-        return cursor.moveToOrNext(leaf, indexInLeaf);
+        return cursor.moveToEntryOrNextLeaf(foundLeaf, indexInLeaf);
     }
 
     public boolean seekFirst(long root, TreeCursor cursor) {
@@ -264,7 +266,7 @@ public class CountedTree {
         while (TreeNode.level(node) > 0) {
             node = TreeNode.child(node, 0);
         }
-        return cursor.moveToOrNext(node, 0);
+        return cursor.moveToEntryOrNextLeaf(node, 0);
     }
 
     public boolean seekLast(long root, TreeCursor cursor) {
@@ -286,15 +288,15 @@ public class CountedTree {
     }
 
     /// The allocated size of a tree's nodes in bytes.
-    public static long bytes(long root) {
+    public static long allocatedBytes(long root) {
         if (root == 0) {
             return 0;
         }
-        long bytes = TreeNode.bytes(root);
+        long bytes = TreeNode.allocatedBytes(root);
         if (TreeNode.level(root) > 0) {
             int count = TreeNode.count(root);
             for (int i = 0; i < count; i++) {
-                bytes += bytes(TreeNode.child(root, i));
+                bytes += allocatedBytes(TreeNode.child(root, i));
             }
         }
         return bytes;
@@ -305,9 +307,9 @@ public class CountedTree {
             return 0;
         }
         setSearchTarget(keyHigh, keyLow, tie, item);
-        descend(root);
+        descendToTarget(root);
         long rank = indexInLeaf;
-        for (int d = 0; d < depth; d++) {
+        for (int d = 0; d < pathDepth; d++) {
             for (int i = 0; i < pathIndexes[d]; i++) {
                 rank += TreeNode.entriesBelow(pathNodes[d], i);
             }
@@ -324,23 +326,23 @@ public class CountedTree {
 
     /// Descends to the leaf that contains or would contain the search target, and finds the first entry in it that is
     /// not less than the target.
-    private void descend(long root) {
+    private void descendToTarget(long root) {
         long node = root;
-        depth = 0;
+        pathDepth = 0;
         while (TreeNode.level(node) > 0) {
             int child = Math.max(0, countBeforeTarget(node, true) - 1);
-            pathNodes[depth] = node;
-            pathIndexes[depth++] = child;
+            pathNodes[pathDepth] = node;
+            pathIndexes[pathDepth++] = child;
             node = TreeNode.child(node, child);
         }
-        leaf = node;
+        foundLeaf = node;
         indexInLeaf = countBeforeTarget(node, false);
     }
 
     private void descendToRank(long root, long rank) {
         long node = root;
         long left = rank;
-        depth = 0;
+        pathDepth = 0;
         while (TreeNode.level(node) > 0) {
             int child = 0;
             long below = TreeNode.entriesBelow(node, 0);
@@ -348,18 +350,18 @@ public class CountedTree {
                 left -= below;
                 below = TreeNode.entriesBelow(node, ++child);
             }
-            pathNodes[depth] = node;
-            pathIndexes[depth++] = child;
+            pathNodes[pathDepth] = node;
+            pathIndexes[pathDepth++] = child;
             node = TreeNode.child(node, child);
         }
-        leaf = node;
+        foundLeaf = node;
         indexInLeaf = (int) left;
     }
 
     /// How many of a node's entries are less than the search target or, if `orEqual`, less than or equal to it.
     private int countBeforeTarget(long node, boolean orEqual) {
         int bytes = TreeNode.entryBytes(node);
-        long entries = TreeNode.entry(node, 0);
+        long entries = TreeNode.entryAddress(node, 0);
         int low = 0;
         int high = TreeNode.count(node);
         while (low < high) {
@@ -392,16 +394,17 @@ public class CountedTree {
         };
     }
 
-    private boolean isFound() {
-        return indexInLeaf < TreeNode.count(leaf) && compareToTarget(TreeNode.entry(leaf, indexInLeaf)) == 0;
+    private boolean isTargetFound() {
+        return indexInLeaf < TreeNode.count(foundLeaf)
+                && compareToTarget(TreeNode.entryAddress(foundLeaf, indexInLeaf)) == 0;
     }
 
     private long item(long leaf, int index) {
-        return Memory.getLong(TreeNode.entry(leaf, index) + keyBytes);
+        return Memory.getLong(TreeNode.entryAddress(leaf, index) + keyBytes);
     }
 
-    private void write(long leaf, int index, long keyHigh, long keyLow, long item) {
-        long entry = TreeNode.entry(leaf, index);
+    private void writeEntry(long leaf, int index, long keyHigh, long keyLow, long item) {
+        long entry = TreeNode.entryAddress(leaf, index);
         Memory.putLong(entry, keyHigh);
         if (keyBytes == 16) {
             Memory.putLong(entry + 8, keyLow);
@@ -411,7 +414,7 @@ public class CountedTree {
 
     /// Replaces a leaf that is the whole tree by one with room for `capacityMin` entries, and frees the old one.
     private long resizeRootLeaf(long leaf, int capacityMin) {
-        long rebuilt = TreeNode.create(cache, 0, keyBytes, TreeNode.capacityFor(capacityMin, keyBytes));
+        long rebuilt = TreeNode.create(cache, 0, keyBytes, TreeNode.rootLeafCapacityFor(capacityMin, keyBytes));
         TreeNode.moveEntriesLeft(rebuilt, leaf, TreeNode.count(leaf));
         TreeNode.free(cache, leaf);
         return rebuilt;
@@ -420,19 +423,19 @@ public class CountedTree {
     /// Inserts the entry that was searched for into a full leaf. Splits the leaf, and its parents if they are full as
     /// well. At the edges of the tree the old node stays full, because further entries are likely at the same edge.
     private long insertWithSplit(long root, long item) {
-        boolean atEnd = indexInLeaf == leafCapacity && TreeNode.next(leaf) == 0;
-        boolean atStart = indexInLeaf == 0 && TreeNode.previous(leaf) == 0;
+        boolean atEnd = indexInLeaf == leafCapacity && TreeNode.next(foundLeaf) == 0;
+        boolean atStart = indexInLeaf == 0 && TreeNode.previous(foundLeaf) == 0;
         int kept = atEnd ? leafCapacity : atStart ? 0 : leafCapacity / 2;
-        long right = split(leaf, kept);
-        TreeNode.linkAfter(leaf, right);
+        long right = splitNode(foundLeaf, kept);
+        TreeNode.linkAfter(foundLeaf, right);
         boolean goesRight = indexInLeaf >= kept && !atStart;
-        long target = goesRight ? right : leaf;
+        long target = goesRight ? right : foundLeaf;
         int place = goesRight ? indexInLeaf - kept : indexInLeaf;
         TreeNode.insertGap(target, place);
-        write(target, place, soughtKeyHigh, soughtKeyLow, item);
+        writeEntry(target, place, soughtKeyHigh, soughtKeyLow, item);
 
-        long left = leaf;
-        for (int d = depth - 1; d >= 0; d--) {
+        long left = foundLeaf;
+        for (int d = pathDepth - 1; d >= 0; d--) {
             long node = pathNodes[d];
             TreeNode.updateChildEntry(node, pathIndexes[d], left);
             long added = right;
@@ -443,7 +446,7 @@ public class CountedTree {
                     insertChild(node, at, added);
                 } else {
                     int keptCount = atEnd ? innerCapacity : atStart ? 1 : innerCapacity / 2;
-                    right = split(node, keptCount);
+                    right = splitNode(node, keptCount);
                     insertChild(at < keptCount ? node : right, at < keptCount ? at : at - keptCount, added);
                 }
             }
@@ -463,7 +466,7 @@ public class CountedTree {
         TreeNode.updateChildEntry(node, index, child);
     }
 
-    private long split(long node, int kept) {
+    private long splitNode(long node, int kept) {
         long right = TreeNode.create(cache, TreeNode.level(node), keyBytes, TreeNode.capacity(node));
         TreeNode.moveEntriesRight(node, right, TreeNode.count(node) - kept);
         return right;
@@ -471,9 +474,9 @@ public class CountedTree {
 
     /// Removes entries of the found leaf from the found index on, and rebalances the nodes above it.
     private long removeEntries(long root, int removedCount) {
-        TreeNode.removeEntries(leaf, indexInLeaf, removedCount);
-        long child = leaf;
-        for (int d = depth - 1; d >= 0; d--) {
+        TreeNode.removeEntries(foundLeaf, indexInLeaf, removedCount);
+        long child = foundLeaf;
+        for (int d = pathDepth - 1; d >= 0; d--) {
             long node = pathNodes[d];
             int at = pathIndexes[d];
             if (TreeNode.count(child) == 0) {
@@ -483,7 +486,7 @@ public class CountedTree {
                 TreeNode.addEntriesBelow(node, at, -removedCount);
                 TreeNode.copyFirstEntryOfChild(node, at, child);
                 if (TreeNode.count(child) <= TreeNode.capacity(child) / 3 && TreeNode.count(node) > 1) {
-                    rebalance(node, at == 0 ? 0 : at - 1);
+                    rebalanceChildren(node, at == 0 ? 0 : at - 1);
                 }
             }
             child = node;
@@ -492,7 +495,7 @@ public class CountedTree {
     }
 
     /// Merges two neighbouring children, or divides their entries evenly.
-    private void rebalance(long node, int at) {
+    private void rebalanceChildren(long node, int at) {
         long left = TreeNode.child(node, at);
         long right = TreeNode.child(node, at + 1);
         int leftCount = TreeNode.count(left);

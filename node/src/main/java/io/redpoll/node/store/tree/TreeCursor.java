@@ -8,26 +8,26 @@ import io.redpoll.platform.bytes.Memory;
 public final class TreeCursor {
     private long leaf;
     private int index;
-    private long entry;
+    private long entryAddress;
     private int keyBytes;
 
     /// Whether the cursor is at an entry. The methods that read the entry or step from it require this.
     public boolean isAtEntry() {
-        return entry != 0;
+        return entryAddress != 0;
     }
 
     /// The key, or its first half.
     public long keyHigh() {
-        return Memory.getLong(entry);
+        return Memory.getLong(entryAddress);
     }
 
     /// The second half of a key of 16 bytes.
     public long keyLow() {
-        return Memory.getLong(entry + 8);
+        return Memory.getLong(entryAddress + 8);
     }
 
     public long item() {
-        return Memory.getLong(entry + keyBytes);
+        return Memory.getLong(entryAddress + keyBytes);
     }
 
     /// Goes to the first entry of a tree.
@@ -42,31 +42,31 @@ public final class TreeCursor {
         while (TreeNode.level(node) > 0) {
             node = TreeNode.child(node, 0);
         }
-        return moveToOrNext(node, 0);
+        return moveToEntryOrNextLeaf(node, 0);
     }
 
     /// Goes to the next entry. After the last one, the cursor is at no entry and cannot go back.
     ///
     /// @return whether there is one
     public boolean next() {
-        return isAtEntry() && moveToOrNext(leaf, index + 1);
+        return isAtEntry() && moveToEntryOrNextLeaf(leaf, index + 1);
     }
 
     /// Goes to the previous entry. Before the first one, the cursor is at no entry and cannot go back.
     ///
     /// @return whether there is one
     public boolean previous() {
-        return isAtEntry() && moveToOrPrevious(leaf, index - 1);
+        return isAtEntry() && moveToEntryOrPreviousLeaf(leaf, index - 1);
     }
 
     /// Resets the cursor, so that it is not at any entry.
     void clear() {
         leaf = 0;
-        entry = 0;
+        entryAddress = 0;
     }
 
     /// Moves to an entry of a leaf, or to the first entry of the next leaf if the index is past the end of this one.
-    boolean moveToOrNext(long leaf, int index) {
+    boolean moveToEntryOrNextLeaf(long leaf, int index) {
         if (index < TreeNode.count(leaf)) {
             return moveTo(leaf, index);
         }
@@ -79,7 +79,7 @@ public final class TreeCursor {
     }
 
     /// Moves to an entry of a leaf, or to the last one of the previous leaf if the index is −1.
-    boolean moveToOrPrevious(long leaf, int index) {
+    boolean moveToEntryOrPreviousLeaf(long leaf, int index) {
         if (index >= 0) {
             return moveTo(leaf, index);
         }
@@ -94,7 +94,7 @@ public final class TreeCursor {
     private boolean moveTo(long leaf, int index) {
         this.leaf = leaf;
         this.index = index;
-        entry = TreeNode.entry(leaf, index);
+        entryAddress = TreeNode.entryAddress(leaf, index);
         keyBytes = TreeNode.keyBytes(leaf);
         return true;
     }

@@ -26,8 +26,8 @@ final class TreeNode {
     private static final int ITEM_BYTES = 8;
     private static final int CHILD_REFERENCE_BYTES = 16;
 
-    private static final int NEXT_OFFSET = 0;
-    private static final int PREVIOUS_OFFSET = 8;
+    private static final int NEXT_LEAF_OFFSET = 0;
+    private static final int PREVIOUS_LEAF_OFFSET = 8;
     private static final int COUNT_OFFSET = 16;
     private static final int CAPACITY_OFFSET = 18;
     private static final int LEVEL_OFFSET = 20;
@@ -42,7 +42,7 @@ final class TreeNode {
     }
 
     /// The capacity of a root leaf with `count` entries, rounded up to fill a block of memory.
-    static int capacityFor(int count, int keyBytes) {
+    static int rootLeafCapacityFor(int count, int keyBytes) {
         int entryBytes = entryBytes(0, keyBytes);
         long bytes = SizeClass.roundUp(HEADER_BYTES + (long) count * entryBytes);
         return (int) Math.min((bytes - HEADER_BYTES) / entryBytes, capacityMax(0, keyBytes));
@@ -50,9 +50,9 @@ final class TreeNode {
 
     /// Creates a node without entries and neighbours.
     static long create(SlabCache cache, int level, int keyBytes, int capacity) {
-        long node = cache.allocate(bytes(level, keyBytes, capacity));
-        Memory.putLong(node + NEXT_OFFSET, 0);
-        Memory.putLong(node + PREVIOUS_OFFSET, 0);
+        long node = cache.allocate(bytesForCapacity(level, keyBytes, capacity));
+        Memory.putLong(node + NEXT_LEAF_OFFSET, 0);
+        Memory.putLong(node + PREVIOUS_LEAF_OFFSET, 0);
         Memory.putShort(node + COUNT_OFFSET, (short) 0);
         Memory.putShort(node + CAPACITY_OFFSET, (short) capacity);
         Memory.putByte(node + LEVEL_OFFSET, (byte) level);
@@ -61,12 +61,12 @@ final class TreeNode {
     }
 
     static void free(SlabCache cache, long node) {
-        cache.free(node, bytes(node));
+        cache.free(node, allocatedBytes(node));
     }
 
     /// The allocated size of the node in bytes.
-    static long bytes(long node) {
-        return bytes(level(node), keyBytes(node), capacity(node));
+    static long allocatedBytes(long node) {
+        return bytesForCapacity(level(node), keyBytes(node), capacity(node));
     }
 
     static int count(long node) {
@@ -93,26 +93,26 @@ final class TreeNode {
         return entryBytes(level(node), keyBytes(node));
     }
 
-    static long entry(long node, int index) {
+    static long entryAddress(long node, int index) {
         return node + HEADER_BYTES + (long) index * entryBytes(node);
     }
 
     /// The address of an inner node's child.
     static long child(long node, int index) {
-        return Memory.getLong(entry(node, index) + keyBytes(node) + ITEM_BYTES);
+        return Memory.getLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES);
     }
 
     /// Moves an inner node's child to another block, and returns its new address.
-    static long moveChild(BlockMover mover, long node, int index) {
+    static long relocateChild(BlockMover mover, long node, int index) {
         long child = child(node, index);
-        long moved = mover.moveIfNeeded(child, bytes(child));
+        long moved = mover.moveIfNeeded(child, allocatedBytes(child));
         if (moved != child) {
-            Memory.putLong(entry(node, index) + keyBytes(node) + ITEM_BYTES, moved);
+            Memory.putLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES, moved);
             if (next(moved) != 0) {
-                Memory.putLong(next(moved) + PREVIOUS_OFFSET, moved);
+                Memory.putLong(next(moved) + PREVIOUS_LEAF_OFFSET, moved);
             }
             if (previous(moved) != 0) {
-                Memory.putLong(previous(moved) + NEXT_OFFSET, moved);
+                Memory.putLong(previous(moved) + NEXT_LEAF_OFFSET, moved);
             }
         }
         return moved;
@@ -120,7 +120,7 @@ final class TreeNode {
 
     /// Number of entries below a child of an inner node.
     static long entriesBelow(long node, int index) {
-        return Memory.getLong(entry(node, index) + keyBytes(node) + ITEM_BYTES + 8);
+        return Memory.getLong(entryAddress(node, index) + keyBytes(node) + ITEM_BYTES + 8);
     }
 
     /// Number of entries in and below a node.
@@ -137,27 +137,27 @@ final class TreeNode {
     }
 
     static void addEntriesBelow(long node, int index, long difference) {
-        long address = entry(node, index) + keyBytes(node) + ITEM_BYTES + 8;
+        long address = entryAddress(node, index) + keyBytes(node) + ITEM_BYTES + 8;
         Memory.putLong(address, Memory.getLong(address) + difference);
     }
 
     /// Updates an inner node's entry after a change of its child.
     static void updateChildEntry(long node, int index, long child) {
         copyFirstEntryOfChild(node, index, child);
-        long address = entry(node, index) + keyBytes(node) + ITEM_BYTES;
+        long address = entryAddress(node, index) + keyBytes(node) + ITEM_BYTES;
         Memory.putLong(address, child);
         Memory.putLong(address + 8, totalEntries(child));
     }
 
     /// Updates an inner node's entry with the first entry of its child.
     static void copyFirstEntryOfChild(long node, int index, long child) {
-        Memory.copy(entry(child, 0), entry(node, index), keyBytes(node) + ITEM_BYTES);
+        Memory.copy(entryAddress(child, 0), entryAddress(node, index), keyBytes(node) + ITEM_BYTES);
     }
 
     /// Makes room for one entry, which the caller must write.
     static void insertGap(long node, int index) {
         int count = count(node);
-        long address = entry(node, index);
+        long address = entryAddress(node, index);
         long bytes = (long) (count - index) * entryBytes(node);
         if (bytes > 0) {
             Memory.move(address, address + entryBytes(node), bytes);
@@ -170,7 +170,7 @@ final class TreeNode {
         int count = count(node);
         long bytes = (long) (count - index - removedCount) * entryBytes(node);
         if (bytes > 0) {
-            Memory.move(entry(node, index + removedCount), entry(node, index), bytes);
+            Memory.move(entryAddress(node, index + removedCount), entryAddress(node, index), bytes);
         }
         setCount(node, count - removedCount);
     }
@@ -180,9 +180,9 @@ final class TreeNode {
         int rightCount = count(right);
         int leftCount = count(left) - movedCount;
         if (rightCount > 0) {
-            Memory.move(entry(right, 0), entry(right, movedCount), (long) rightCount * entryBytes(right));
+            Memory.move(entryAddress(right, 0), entryAddress(right, movedCount), (long) rightCount * entryBytes(right));
         }
-        Memory.copy(entry(left, leftCount), entry(right, 0), (long) movedCount * entryBytes(right));
+        Memory.copy(entryAddress(left, leftCount), entryAddress(right, 0), (long) movedCount * entryBytes(right));
         setCount(left, leftCount);
         setCount(right, rightCount + movedCount);
     }
@@ -190,27 +190,27 @@ final class TreeNode {
     /// Moves the first `movedCount` entries of a node to the end of its left neighbour.
     static void moveEntriesLeft(long left, long right, int movedCount) {
         int leftCount = count(left);
-        Memory.copy(entry(right, 0), entry(left, leftCount), (long) movedCount * entryBytes(left));
+        Memory.copy(entryAddress(right, 0), entryAddress(left, leftCount), (long) movedCount * entryBytes(left));
         setCount(left, leftCount + movedCount);
         removeEntries(right, 0, movedCount);
     }
 
     static long next(long leaf) {
-        return Memory.getLong(leaf + NEXT_OFFSET);
+        return Memory.getLong(leaf + NEXT_LEAF_OFFSET);
     }
 
     static long previous(long leaf) {
-        return Memory.getLong(leaf + PREVIOUS_OFFSET);
+        return Memory.getLong(leaf + PREVIOUS_LEAF_OFFSET);
     }
 
     /// Links a new leaf after another one.
     static void linkAfter(long leaf, long added) {
         long next = next(leaf);
-        Memory.putLong(added + NEXT_OFFSET, next);
-        Memory.putLong(added + PREVIOUS_OFFSET, leaf);
-        Memory.putLong(leaf + NEXT_OFFSET, added);
+        Memory.putLong(added + NEXT_LEAF_OFFSET, next);
+        Memory.putLong(added + PREVIOUS_LEAF_OFFSET, leaf);
+        Memory.putLong(leaf + NEXT_LEAF_OFFSET, added);
         if (next != 0) {
-            Memory.putLong(next + PREVIOUS_OFFSET, added);
+            Memory.putLong(next + PREVIOUS_LEAF_OFFSET, added);
         }
     }
 
@@ -218,10 +218,10 @@ final class TreeNode {
         long next = next(leaf);
         long previous = previous(leaf);
         if (previous != 0) {
-            Memory.putLong(previous + NEXT_OFFSET, next);
+            Memory.putLong(previous + NEXT_LEAF_OFFSET, next);
         }
         if (next != 0) {
-            Memory.putLong(next + PREVIOUS_OFFSET, previous);
+            Memory.putLong(next + PREVIOUS_LEAF_OFFSET, previous);
         }
     }
 
@@ -229,7 +229,7 @@ final class TreeNode {
         return keyBytes + ITEM_BYTES + (level == 0 ? 0 : CHILD_REFERENCE_BYTES);
     }
 
-    private static long bytes(int level, int keyBytes, int capacity) {
+    private static long bytesForCapacity(int level, int keyBytes, int capacity) {
         return HEADER_BYTES + (long) capacity * entryBytes(level, keyBytes);
     }
 }

@@ -13,7 +13,7 @@ class ListpackSearchTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2})
-    void findsTheSameEntriesAsALinearSearch(int step) {
+    void searchFindsTheSameEntriesAsALinearScan(int step) {
         var random = new SplittableRandom(Seed.get());
         var search = new ListpackSearch(step);
         Listpack.create(listpack);
@@ -28,7 +28,7 @@ class ListpackSearchTest {
                 Listpack.remove(listpack, entry, step);
             } else {
                 for (int word = 0; word < step; word++) {
-                    Listpack.insert(listpack, Listpack.end(listpack), name);
+                    Listpack.insert(listpack, Listpack.entriesEndAddress(listpack), name);
                 }
             }
             if (isOtherCommand) {

@@ -26,7 +26,7 @@ class ListpackTest {
     }
 
     private void add(String value) {
-        Listpack.insert(listpack, Listpack.end(listpack), Slice.of(value));
+        Listpack.insert(listpack, Listpack.entriesEndAddress(listpack), Slice.of(value));
     }
 
     private String hex() {
@@ -38,7 +38,7 @@ class ListpackTest {
     private List<String> content() {
         var content = new ArrayList<String>();
         for (long entry = Listpack.first(listpack); entry != 0; entry = Listpack.next(entry)) {
-            content.add(text.of(entry).toString());
+            content.add(text.ofEntry(entry).toString());
         }
         return content;
     }
@@ -46,7 +46,7 @@ class ListpackTest {
     private List<String> backwards() {
         var content = new ArrayList<String>();
         for (long entry = Listpack.last(listpack); entry != 0; entry = Listpack.previous(listpack, entry)) {
-            content.add(text.of(entry).toString());
+            content.add(text.ofEntry(entry).toString());
         }
         return content.reversed();
     }
@@ -64,7 +64,7 @@ class ListpackTest {
     }
 
     @Test
-    void anEmptyBlockHasNoEntries() {
+    void emptyListpackHasNoEntries() {
         assertTrue(Listpack.isEmpty(listpack));
         assertEquals(0, Listpack.count(listpack));
         assertEquals(0, Listpack.first(listpack));
@@ -76,7 +76,7 @@ class ListpackTest {
     @Test
     void moreThan65534EntriesAreCountedOneByOne() {
         for (int i = 0; i < 70_000; i++) {
-            Listpack.insert(listpack, Listpack.end(listpack), i % 100);
+            Listpack.insert(listpack, Listpack.entriesEndAddress(listpack), i % 100);
         }
         assertEquals(70_000, Listpack.count(listpack));
         Listpack.remove(listpack, Listpack.first(listpack), 10);
@@ -84,7 +84,7 @@ class ListpackTest {
     }
 
     @RepeatedTest(50)
-    void behavesAsAList(RepetitionInfo repetition) {
+    void listpackBehavesLikeAList(RepetitionInfo repetition) {
         var random = new SplittableRandom(Seed.of(repetition.getCurrentRepetition()));
         var model = new ArrayList<String>();
         for (int step = 0; step < 400; step++) {
@@ -94,10 +94,10 @@ class ListpackTest {
         assertEquals(model, content());
         assertEquals(model, backwards());
         for (int i = 0; i < model.size(); i++) {
-            assertEquals(model.get(i), text.of(Listpack.seek(listpack, i)).toString());
+            assertEquals(model.get(i), text.ofEntry(Listpack.seek(listpack, i)).toString());
             assertEquals(
                     model.get(i),
-                    text.of(Listpack.seek(listpack, i - model.size())).toString());
+                    text.ofEntry(Listpack.seek(listpack, i - model.size())).toString());
             var value = Slice.of(model.get(i));
             long found = Listpack.find(Listpack.first(listpack), value, 1);
             assertEquals(Listpack.seek(listpack, model.indexOf(model.get(i))), found);
@@ -109,7 +109,7 @@ class ListpackTest {
 
     private void step(SplittableRandom random, List<String> model) {
         int at = model.isEmpty() ? 0 : random.nextInt(model.size());
-        long entry = model.isEmpty() ? Listpack.end(listpack) : Listpack.seek(listpack, at);
+        long entry = model.isEmpty() ? Listpack.entriesEndAddress(listpack) : Listpack.seek(listpack, at);
         var value = value(random);
         switch (random.nextInt(4)) {
             case 0 -> {
@@ -133,7 +133,7 @@ class ListpackTest {
                 int before = Listpack.bytes(listpack);
                 add(value);
                 model.add(value);
-                assertEquals(before + Listpack.entryBytes(Slice.of(value)), Listpack.bytes(listpack));
+                assertEquals(before + Listpack.entryBytesFor(Slice.of(value)), Listpack.bytes(listpack));
             }
         }
     }

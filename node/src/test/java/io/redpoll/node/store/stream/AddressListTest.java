@@ -16,7 +16,7 @@ class AddressListTest {
     /// Fills the list and empties it, with changes between these percentages of its length.
     @ParameterizedTest
     @CsvSource({"0, 0", "100, 100", "0, 100", "50, 50"})
-    void behavesAsAJavaListAndLeaksNothing(int fromPercent, int toPercent) {
+    void listBehavesLikeAJavaListAndLeaksNothing(int fromPercent, int toPercent) {
         var random = new SplittableRandom(Seed.get());
         var slab = new Slab(1L << 33);
         var cache = slab.openCache();

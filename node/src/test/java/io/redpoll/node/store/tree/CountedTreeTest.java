@@ -146,7 +146,7 @@ class CountedTreeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
-    void behavesAsAMap(int round) throws Exception {
+    void treeBehavesLikeAMap(int round) throws Exception {
         var random = new SplittableRandom(Seed.of(round));
         Leaks.none(SLAB, () -> {
             var pair = new Pair(round % 2 == 0 ? 8 : 16);
@@ -200,7 +200,7 @@ class CountedTreeTest {
 
     @ParameterizedTest
     @ValueSource(ints = {8, 16})
-    void ascendingAndDescendingEntriesFillTheirBlocks(int keyBytes) throws Exception {
+    void sortedInsertsFillTheirNodes(int keyBytes) throws Exception {
         Leaks.none(SLAB, () -> {
             for (long direction : new long[] {1, -1}) {
                 var pair = new Pair(keyBytes);
@@ -209,7 +209,7 @@ class CountedTreeTest {
                     pair.add(pair.entry(1L << 40, place, keyBytes == 8 ? Long.reverse(place) : i));
                 }
                 pair.check();
-                long bytes = CountedTree.bytes(pair.root);
+                long bytes = CountedTree.allocatedBytes(pair.root);
                 assertTrue(bytes * 0.9 < 20_000L * (keyBytes + 8), "takes " + bytes);
                 CountedTree.free(pair.cache, pair.root);
             }
@@ -226,24 +226,24 @@ class CountedTreeTest {
             for (int i = 0; i < 100_000; i++) {
                 root = tree.insert(root, random.nextLong(), 0, i);
             }
-            long bytes = CountedTree.bytes(root);
+            long bytes = CountedTree.allocatedBytes(root);
             assertTrue(bytes * 0.6 < 100_000 * 16, "takes " + bytes);
             CountedTree.free(cache, root);
         });
     }
 
     @Test
-    void aFewEntriesTakeASmallBlock() throws Exception {
+    void treeWithFewEntriesUsesASmallBlock() throws Exception {
         Leaks.none(SLAB, () -> {
             var cache = SLAB.openCache();
             var tree = new CountedTree(cache, 16);
             long root = tree.insert(0, 1, 1, 1);
-            assertEquals(48, CountedTree.bytes(root));
+            assertEquals(48, CountedTree.allocatedBytes(root));
             for (int i = 2; i <= 1000; i++) {
                 root = tree.insert(root, 1, i, i);
             }
             root = tree.removeRange(root, 2, 998);
-            assertTrue(CountedTree.bytes(root) <= 128);
+            assertTrue(CountedTree.allocatedBytes(root) <= 128);
             CountedTree.free(cache, root);
         });
     }
@@ -260,13 +260,15 @@ class CountedTreeTest {
             for (int i = 0; i < 50_000; i++) {
                 root = tree.insert(root, i, 0, i);
             }
-            long before = CountedTree.bytes(root);
+            long before = CountedTree.allocatedBytes(root);
             var order = random.ints(200_000, 0, 50_000).distinct().limit(45_000).toArray();
             for (int key : order) {
                 root = tree.remove(root, key, 0, key);
             }
             assertEquals(5_000, CountedTree.count(root));
-            assertTrue(CountedTree.bytes(root) < before / 4, "keeps " + CountedTree.bytes(root) + " of " + before);
+            assertTrue(
+                    CountedTree.allocatedBytes(root) < before / 4,
+                    "keeps " + CountedTree.allocatedBytes(root) + " of " + before);
             CountedTree.free(cache, root);
         });
     }
