@@ -89,7 +89,7 @@ final class PersistenceParts implements AutoCloseable {
                 () -> SnapshotConfig.of(config),
                 keyspaceConfig::policy,
                 recovery::positionToSave,
-                libraries::texts,
+                libraries::sources,
                 Version.REDIS_VERSION,
                 disk,
                 keyspace,
@@ -113,9 +113,9 @@ final class PersistenceParts implements AutoCloseable {
     void reserveDiskSpace() {
         diskReserve.open(JournalDirectives.of(config), isFull -> {
             if (isFull) {
-                dispatch.pauses.begin(ServingState.DISK_FULL);
+                dispatch.pauses.beginPause(ServingState.DISK_FULL);
             } else {
-                dispatch.pauses.end(ServingState.DISK_FULL); // also serves blocked clients again
+                dispatch.pauses.endPause(ServingState.DISK_FULL); // also serves blocked clients again
             }
         });
     }

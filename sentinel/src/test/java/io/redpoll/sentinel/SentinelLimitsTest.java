@@ -124,11 +124,11 @@ class SentinelLimitsTest {
 
     @Test
     void waitingCommandsCountAgainstTheHeapBudget() throws IOException {
-        var others = BackgroundWork.begin(HeapBudget.COMMANDS.bytesMax() / 8);
+        var others = BackgroundWork.admit(HeapBudget.COMMANDS.bytesMax() / 8);
         try {
             assertRefused("too many administrative commands", "SENTINEL REMOVE m");
         } finally {
-            others.end();
+            others.release();
         }
         assertEquals("+OK", client.ask("SENTINEL REMOVE m"));
     }

@@ -27,14 +27,14 @@ public final class ChangeNotifier {
     private final Notifications notifications;
     private final TrackingObserver trackingObserver;
     private final NotificationObserver notificationObserver;
-    private final KeyspaceObserver blockedClients;
+    private final KeyspaceObserver blockedClientObserver;
     private final KeyspaceObserver[] registeredObservers;
     private final boolean hasRegisteredObservers;
     private final KeyspaceObserver[] allObservers;
     private final ChangedKeys changedKeys = new ChangedKeys();
 
     /// Separate from the command's access, so that observers do not disturb its counts. Created at the first use.
-    private @Nullable Access reader;
+    private @Nullable Access observerAccess;
 
     ChangeNotifier(
             Keyspace keyspace,
@@ -42,7 +42,7 @@ public final class ChangeNotifier {
             Watches watches,
             Tracking tracking,
             Notifications notifications,
-            KeyspaceObserver blockedClients,
+            KeyspaceObserver blockedClientObserver,
             List<KeyspaceObserver> registeredObservers) {
         this.keyspace = keyspace;
         this.counters = counters;
@@ -51,11 +51,11 @@ public final class ChangeNotifier {
         this.notifications = notifications;
         this.trackingObserver = new TrackingObserver(tracking);
         this.notificationObserver = new NotificationObserver(notifications);
-        this.blockedClients = blockedClients;
+        this.blockedClientObserver = blockedClientObserver;
         this.registeredObservers = registeredObservers.toArray(KeyspaceObserver[]::new);
         this.hasRegisteredObservers = !registeredObservers.isEmpty();
         this.allObservers = Stream.concat(
-                        Stream.of(watches, trackingObserver, notificationObserver, blockedClients),
+                        Stream.of(watches, trackingObserver, notificationObserver, blockedClientObserver),
                         registeredObservers.stream())
                 .toArray(KeyspaceObserver[]::new);
     }
@@ -87,7 +87,7 @@ public final class ChangeNotifier {
         watches.onWrite(database, key, event);
         trackingObserver.onWrite(database, key, event);
         notificationObserver.onWrite(database, key, event);
-        blockedClients.onWrite(database, key, event);
+        blockedClientObserver.onWrite(database, key, event);
         for (var observer : registeredObservers) {
             observer.onWrite(database, key, event);
         }
@@ -102,10 +102,10 @@ public final class ChangeNotifier {
         }
     }
 
-    /// See [KeyspaceObserver#onSilentWrite].
-    public void onSilentWrite(int database, Slice key) {
+    /// See [KeyspaceObserver#onWriteWithoutEvent].
+    public void onWriteWithoutEvent(int database, Slice key) {
         for (var observer : allObservers) {
-            observer.onSilentWrite(database, key);
+            observer.onWriteWithoutEvent(database, key);
         }
         recordChangedKey(database, key);
     }
@@ -120,7 +120,7 @@ public final class ChangeNotifier {
         watches.beforeRemoval(database, key, cause);
         trackingObserver.beforeRemoval(database, key, cause);
         notificationObserver.beforeRemoval(database, key, cause);
-        blockedClients.beforeRemoval(database, key, cause);
+        blockedClientObserver.beforeRemoval(database, key, cause);
         for (var observer : registeredObservers) {
             observer.beforeRemoval(database, key, cause);
             observer.keyRemoved(database, key);
@@ -154,7 +154,7 @@ public final class ChangeNotifier {
 
     private void reportKeyState(Slice key, int database) {
         assert keyspace.locks().isLocked(key.slot()) : "a change is reported after its slot was unlocked";
-        var access = reader();
+        var access = observerAccess();
         access.beginCommand(database, Access.BEFORE_ANY_EXPIRY);
         boolean exists = access.keys().exists(key);
         for (var observer : registeredObservers) {
@@ -166,12 +166,12 @@ public final class ChangeNotifier {
         }
     }
 
-    private Access reader() {
-        var access = reader;
+    private Access observerAccess() {
+        var access = observerAccess;
         if (access == null) {
             access = keyspace.openAccess();
             access.setMarksKeysUsed(false);
-            reader = access;
+            observerAccess = access;
         }
         return access;
     }
@@ -179,7 +179,7 @@ public final class ChangeNotifier {
     /// Empties a database, or [Keyspace#ALL_DATABASES] of them, and reports it. The caller holds all locks.
     ///
     /// @param keyExists tests whether a key exists in a database, at the time of the command
-    public void flush(int database, BiPredicate<Integer, Slice> keyExists) {
+    public void flushDatabase(int database, BiPredicate<Integer, Slice> keyExists) {
         for (var observer : allObservers) {
             observer.beforeFlush(database, keyExists);
         }
@@ -191,7 +191,7 @@ public final class ChangeNotifier {
 
     /// Swaps two databases, and reports it. The caller holds all locks.
     ///
-    /// @param keyExists see [#flush]
+    /// @param keyExists see [#flushDatabase]
     public void swapDatabases(int one, int other, BiPredicate<Integer, Slice> keyExists) {
         for (var observer : allObservers) {
             observer.beforeSwap(one, other, keyExists);
@@ -215,8 +215,8 @@ public final class ChangeNotifier {
     /// Frees its buffers, when no further change will be reported.
     public void release() {
         notificationObserver.release();
-        if (reader != null) {
-            reader.close();
+        if (observerAccess != null) {
+            observerAccess.close();
         }
     }
 }

@@ -55,7 +55,7 @@ public interface KeyspaceObserver {
     default void onWrite(int database, Slice key, Event event) {}
 
     /// Like [#onWrite], for a change that clients are not told about, such as what a consumer group has read.
-    default void onSilentWrite(int database, Slice key) {}
+    default void onWriteWithoutEvent(int database, Slice key) {}
 
     /// Called for an event that is no change of its own, such as `del` after `srem` of the last member, or `keymiss`.
     default void onEvent(int database, Slice key, Event event) {}

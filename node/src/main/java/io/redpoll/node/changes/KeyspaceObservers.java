@@ -18,25 +18,25 @@ public final class KeyspaceObservers {
     private final Watches watches = new Watches();
     private final Tracking tracking;
     private final Notifications notifications;
-    private final KeyspaceObserver blockedClients;
+    private final KeyspaceObserver blockedClientObserver;
     private final List<KeyspaceObserver> registeredObservers;
 
     /// @param keyspace the one that clients use. Another one is reported only when it replaces this one's content
-    /// @param blockedClients lets the event loops of blocked clients serve them
+    /// @param blockedClientObserver lets the event loops of blocked clients serve them
     public KeyspaceObservers(
             Keyspace keyspace,
             Counters counters,
             Tracking tracking,
             Notifications notifications,
-            KeyspaceObserver blockedClients,
+            KeyspaceObserver blockedClientObserver,
             List<KeyspaceObserver> registeredObservers) {
         this.keyspace = keyspace;
         this.counters = counters;
         this.tracking = tracking;
         this.notifications = notifications;
-        this.blockedClients = blockedClients;
+        this.blockedClientObserver = blockedClientObserver;
         this.registeredObservers = List.copyOf(registeredObservers);
-        keyspace.setLoadListener(this::reportLoad);
+        keyspace.setLoadListener(this::reportDataLoaded);
     }
 
     public Watches watches() {
@@ -49,7 +49,7 @@ public final class KeyspaceObservers {
 
     /// Creates a notifier for a thread that does not serve blocked clients itself.
     public ChangeNotifier newNotifier() {
-        return newNotifier(blockedClients);
+        return newNotifier(blockedClientObserver);
     }
 
     /// Creates a notifier for a thread that serves blocked clients after its commands.
@@ -60,8 +60,9 @@ public final class KeyspaceObservers {
     }
 
     /// Like [#newNotifier()], for the replay of a file. Registered observers get only its result, as loaded keys.
-    public ChangeNotifier newNotifierForLoad() {
-        return new ChangeNotifier(keyspace, counters, watches, tracking, notifications, blockedClients, List.of());
+    public ChangeNotifier newNotifierForReplay() {
+        return new ChangeNotifier(
+                keyspace, counters, watches, tracking, notifications, blockedClientObserver, List.of());
     }
 
     /// Reports a full resynchronization or a rollback: transactions that watch a key fail, clients' caches become
@@ -76,7 +77,7 @@ public final class KeyspaceObservers {
     }
 
     /// Reports the whole content as new. All slots are locked.
-    private void reportLoad() {
+    private void reportDataLoaded() {
         for (var observer : registeredObservers) {
             observer.databaseEmptied(Keyspace.ALL_DATABASES);
             if (observer.isActive()) {

@@ -38,17 +38,17 @@ public final class Watches implements KeyspaceObserver {
 
     private final Map<Transaction, List<NamedKey>> keysOfTransaction = new HashMap<>();
     private final NativeBytes nameBytes = new NativeBytes();
-    private volatile boolean isActive;
+    private volatile boolean hasWatchedKeys;
 
     Watches() {}
 
     @Override
     public boolean isActive() {
-        return isActive;
+        return hasWatchedKeys;
     }
 
-    private void updateIsActive() {
-        isActive = !transactionsOfKey.isEmpty();
+    private void updateHasWatchedKeys() {
+        hasWatchedKeys = !transactionsOfKey.isEmpty();
     }
 
     /// Makes the transaction fail if the key changes. The key's slot is locked.
@@ -67,7 +67,7 @@ public final class Watches implements KeyspaceObserver {
         var keys = keysOfTransaction.computeIfAbsent(transaction, none -> new ArrayList<>());
         keys.add(watched);
         transaction.setWatchedKeyCount(keys.size());
-        updateIsActive();
+        updateHasWatchedKeys();
     }
 
     /// The name counts twice, because the map keeps the copy of the first watcher, which may have left.
@@ -93,7 +93,7 @@ public final class Watches implements KeyspaceObserver {
         var watching = transactionsOfKey.get(key);
         if (watching != null && watching.remove(transaction) && watching.isEmpty()) {
             transactionsOfKey.remove(key);
-            updateIsActive();
+            updateHasWatchedKeys();
         }
     }
 
@@ -104,22 +104,22 @@ public final class Watches implements KeyspaceObserver {
 
     @Override
     public void onWrite(int database, Slice key, Event event) {
-        touchWatchers(database, key, _ -> true);
+        markWatchersDirty(database, key, _ -> true);
     }
 
     @Override
-    public void onSilentWrite(int database, Slice key) {
-        touchWatchers(database, key, Watches::isMigrateTransaction);
+    public void onWriteWithoutEvent(int database, Slice key) {
+        markWatchersDirty(database, key, Watches::isMigrateTransaction);
     }
 
     @Override
     public void beforeRemoval(int database, Slice key, Removal cause) {
-        touchWatchers(database, key, _ -> true);
+        markWatchersDirty(database, key, _ -> true);
     }
 
     @Override
     public void beforeFieldExpiry(int database, Slice key, boolean removesKey) {
-        touchWatchers(database, key, transaction -> !isMigrateTransaction(transaction));
+        markWatchersDirty(database, key, transaction -> !isMigrateTransaction(transaction));
     }
 
     private static boolean isMigrateTransaction(Transaction transaction) {
@@ -127,13 +127,13 @@ public final class Watches implements KeyspaceObserver {
     }
 
     /// Marks the transactions that watch a changed key, so that EXEC does nothing.
-    private void touchWatchers(int db, Slice key, Predicate<Transaction> isAffected) {
-        if (isActive) {
-            touchWatchersOfKey(db, key, isAffected);
+    private void markWatchersDirty(int db, Slice key, Predicate<Transaction> isAffected) {
+        if (hasWatchedKeys) {
+            lookUpAndMarkWatchersDirty(db, key, isAffected);
         }
     }
 
-    private synchronized void touchWatchersOfKey(int db, Slice key, Predicate<Transaction> isAffected) {
+    private synchronized void lookUpAndMarkWatchersDirty(int db, Slice key, Predicate<Transaction> isAffected) {
         if (key.length() > Slice.TEXT_BYTES_MAX) {
             return; // too long to be watched
         }
@@ -162,8 +162,8 @@ public final class Watches implements KeyspaceObserver {
     /// As in Redis, a watched key that does not exist does not count as changed.
     @Override
     public void beforeFlush(int database, BiPredicate<Integer, Slice> exists) {
-        if (isActive) {
-            touchWatchersIf(
+        if (hasWatchedKeys) {
+            markWatchersDirtyIf(
                     (db, key) -> (database == Keyspace.ALL_DATABASES || db == database) && exists.test(db, key));
         }
     }
@@ -171,22 +171,22 @@ public final class Watches implements KeyspaceObserver {
     /// As in Redis, a watched key that is in neither database does not count as changed.
     @Override
     public void beforeSwap(int one, int other, BiPredicate<Integer, Slice> exists) {
-        if (isActive) {
-            touchWatchersIf(
+        if (hasWatchedKeys) {
+            markWatchersDirtyIf(
                     (db, key) -> (db == one || db == other) && (exists.test(one, key) || exists.test(other, key)));
         }
     }
 
     @Override
     public void dataReplaced() {
-        touchWatchersIf((_, _) -> true);
+        markWatchersDirtyIf((_, _) -> true);
     }
 
     /// Called before many keys change at once: marks the transactions that watch one of them, so that EXEC does
     /// nothing.
     ///
     /// @param isChanged whether a key of a database will change
-    private synchronized void touchWatchersIf(BiPredicate<Integer, Slice> isChanged) {
+    private synchronized void markWatchersDirtyIf(BiPredicate<Integer, Slice> isChanged) {
         transactionsOfKey.entrySet().removeIf(entry -> {
             var watched = entry.getKey();
             boolean isTouched = isChanged.test(watched.db, nameBytes.copyOf(watched.name));
@@ -195,6 +195,6 @@ public final class Watches implements KeyspaceObserver {
             }
             return isTouched;
         });
-        updateIsActive();
+        updateHasWatchedKeys();
     }
 }

@@ -1,6 +1,6 @@
 package io.redpoll.node.cluster;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.FAST;
@@ -57,7 +57,7 @@ public final class ClusterCommands implements Family {
         return state.slotMap();
     }
 
-    final Command cluster = holdsSubcommands("cluster")
+    final Command cluster = declareContainer("cluster")
             .does("Commands about the cluster.")
             .since("3.0.0", "Depends on the subcommand")
             .asContainer();
@@ -65,7 +65,7 @@ public final class ClusterCommands implements Family {
     final Command clusterHelp = runs("cluster|help", LOADING, STALE)
             .does("Explains the subcommands.")
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 
     final Command clusterInfo = runs("cluster|info", LOADING, STALE)
             .does("Returns the state of the cluster as this node sees it.")

@@ -7,7 +7,7 @@ import io.redpoll.platform.process.MemoryCeiling;
 /// The memory that any command needs for its arguments: to parse them, and for a write, to store and journal them.
 public final class ArgumentMemory {
     /// A write's arguments are copied to the value, to its record, and to the journal.
-    private static final int COPIES_OF_A_WRITE = 3;
+    private static final int COPIES_PER_WRITE = 3;
 
     /// A key is copied without a reservation when it expires, is evicted or loses an element.
     private static final long KEY_BYTES_MAX =
@@ -20,7 +20,7 @@ public final class ArgumentMemory {
     /// @param requestBytes the size of the request; 0 if it is not known
     public static void reserve(Call call, int requestBytes) {
         if (call.session().caller() == Caller.INTERNAL) {
-            if (call.isFromServer() && call.command().mayAddData && requestBytes > KEY_BYTES_MAX) {
+            if (call.isReplicatedOrReplayed() && call.command().mayAddData && requestBytes > KEY_BYTES_MAX) {
                 requireShortKeys(call);
             }
             return; // MIGRATE must delete the keys that it has sent
@@ -30,12 +30,12 @@ public final class ArgumentMemory {
         memory.reserveHeap(overhead);
         if (call.command().isWrite) {
             long bytes = requestBytes > 0 ? requestBytes : call.argumentBytesFrom(0);
-            memory.requireFitsInRecord(bytes);
+            memory.requireFitsInJournalRecord(bytes);
             if (bytes > KEY_BYTES_MAX && call.command().mayAddData && !call.cannotBeRefused()) {
                 requireShortKeys(call);
             }
-            memory.reserve(
-                    call.command().mayAddData ? overhead + COPIES_OF_A_WRITE * bytes : (COPIES_OF_A_WRITE - 1) * bytes);
+            memory.reserveOffHeap(
+                    call.command().mayAddData ? overhead + COPIES_PER_WRITE * bytes : (COPIES_PER_WRITE - 1) * bytes);
         } else if (!call.command().has(Flag.FAST)) {
             MemoryCeiling.measureIfDue();
         }

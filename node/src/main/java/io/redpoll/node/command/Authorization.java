@@ -41,7 +41,9 @@ public final class Authorization {
         if (user.isUnrestricted()) {
             return null;
         }
-        return user instanceof UserWithRules rules ? rules.permissionError(call, context) : CommandException.INTERNAL;
+        return user instanceof UserWithRules rules
+                ? rules.permissionError(call, context)
+                : CommandException.INTERNAL_ERROR;
     }
 
     /// Whether the user may run a command with these arguments. A refusal is not logged.

@@ -12,7 +12,7 @@ public final class BackgroundWork {
     /// The approximate heap memory of a virtual thread, a call to another process and a closed session.
     private static final int TASK_BYTES = 16 << 10;
 
-    private static final HeapAccount HEAP = HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
+    private static final HeapAccount HEAP_ACCOUNT = HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
     private final long chargedBytes;
 
@@ -25,30 +25,30 @@ public final class BackgroundWork {
     ///
     /// @param dataBytes the heap memory of the data that the work keeps
     /// @throws CommandException if too much work is in progress
-    public static synchronized BackgroundWork begin(long dataBytes) {
-        if (HEAP.usedBytes() >= HEAP.bytesMax()) {
+    public static synchronized BackgroundWork admit(long dataBytes) {
+        if (HEAP_ACCOUNT.usedBytes() >= HEAP_ACCOUNT.bytesMax()) {
             throw CommandException.error("too many administrative commands are in progress, try again later");
         }
         var work = new BackgroundWork(TASK_BYTES + dataBytes);
-        HEAP.charge(work.chargedBytes);
+        HEAP_ACCOUNT.charge(work.chargedBytes);
         return work;
     }
 
     /// Must be called once.
-    public void end() {
-        HEAP.release(chargedBytes);
+    public void release() {
+        HEAP_ACCOUNT.release(chargedBytes);
     }
 
-    /// Like [#end()], when the client's event loop runs the task that replies. The result is in the heap until
+    /// Like [#release()], when the client's event loop runs the task that replies. The result is in the heap until
     /// then.
-    public void endWithReply(Connection client, Runnable reply) {
+    public void releaseOnReply(Connection client, Runnable reply) {
         try {
             client.execute(() -> {
-                end();
+                release();
                 reply.run();
             });
         } catch (RejectedExecutionException shuttingDown) {
-            end();
+            release();
         }
     }
 }

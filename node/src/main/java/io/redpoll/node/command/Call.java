@@ -40,22 +40,22 @@ public final class Call implements Arguments, CommandMemory.Owner {
     private static final int ARGUMENT_OVERHEAD_BYTES = 64;
 
     /// The most work that a command may do on an event loop, in steps of about 100 ns.
-    public static final long STEPS_ON_LOOP_MAX = 10_000;
+    public static final long EVENT_LOOP_WORK_MAX = 10_000;
 
-    private static final int BYTES_COPIED_IN_A_STEP = 200;
+    private static final int BYTES_COPIED_PER_STEP = 200;
 
     /// A read whose reply grows beyond this size moves to a worker thread, even if it had estimated less work.
-    private static final int REPLY_ON_LOOP_BYTES_MAX = 1 << 20;
+    private static final int EVENT_LOOP_REPLY_BYTES_MAX = 1 << 20;
 
     /// The maximum protocol overhead of one element in a reply.
-    private static final int REPLY_BYTES_FOR_AN_ELEMENT = 40;
+    private static final int ELEMENT_OVERHEAD_BYTES = 40;
 
     /// The number of arguments whose slices are kept for reuse. Further arguments get a new slice at each use,
     /// because a call may have a million arguments, and each thread has several calls.
     private static final int CACHED_SLICES_MAX = 1024;
 
     /// Arguments from this index on share one bit: all are secret if one is.
-    private static final int LAST_SECRET_BIT = Long.SIZE - 1;
+    private static final int SHARED_SECRET_BIT_INDEX = Long.SIZE - 1;
 
     private final Options options = new Options(this);
     private final CommandMemory memory = new CommandMemory(this);
@@ -69,24 +69,24 @@ public final class Call implements Arguments, CommandMemory.Owner {
     private Slice[] arguments = new Slice[16];
     private int argumentCount;
 
-    /// The request that contains the arguments; null if they are [given][#givenArguments].
+    /// The request that contains the arguments; null if they are [given][#explicitArguments].
     private @Nullable Requests requests;
 
     private int requestIndex;
-    private Slice[] givenArguments = {};
+    private Slice[] explicitArguments = {};
     private Session session;
     private Command command;
-    private int recordedCommandCount;
-    private int lastRecordedOffset;
+    private int journalledCommandCount;
+    private int lastJournalledCommandOffset;
     private boolean skipsJournal;
-    private boolean isRecordComplete;
+    private boolean isJournalRecordComplete;
     private long secretArgumentBits;
 
     /// When the reply buffer exceeds this size, [#reply()] checks the client's limits.
     private long replyOffloadThreshold;
 
-    /// @param session the initial session; replaced at each [#begin]
-    /// @param command the initial command; replaced at each [#begin]
+    /// @param session the initial session; replaced at each [#resetForRequest]
+    /// @param command the initial command; replaced at each [#resetForRequest]
     public Call(DispatchControl control, Access access, Session session, Command command) {
         this(control, access, access::nowMs, session, command);
     }
@@ -117,7 +117,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Reuses this call for the given request.
-    public void begin(Session newSession, Command newCommand, Requests requests, int requestIndex) {
+    public void resetForRequest(Session newSession, Command newCommand, Requests requests, int requestIndex) {
         session = newSession;
         command = newCommand;
         argumentCount = requests.argumentCount(requestIndex);
@@ -130,15 +130,15 @@ public final class Call implements Arguments, CommandMemory.Owner {
         for (int i = 0; i < slices; i++) {
             arguments[i].point(requests.address(requestIndex, i), requests.length(requestIndex, i));
         }
-        clearRecord();
+        clearJournalRecord();
         skipsJournal = false;
-        isRecordComplete = false;
+        isJournalRecordComplete = false;
         secretArgumentBits = 0;
-        replyOffloadThreshold = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
+        replyOffloadThreshold = newSession.reply().size() + (long) EVENT_LOOP_REPLY_BYTES_MAX;
     }
 
     /// Reuses this call for arguments that do not come from a client's request.
-    public void begin(Session newSession, Command newCommand, Slice[] givenArguments, int givenCount) {
+    public void resetForArguments(Session newSession, Command newCommand, Slice[] givenArguments, int givenCount) {
         session = newSession;
         command = newCommand;
         argumentCount = givenCount;
@@ -146,16 +146,16 @@ public final class Call implements Arguments, CommandMemory.Owner {
             growArgumentSlices();
         }
         this.requests = null;
-        this.givenArguments = givenArguments;
+        this.explicitArguments = givenArguments;
         int slices = Math.min(argumentCount, arguments.length);
         for (int i = 0; i < slices; i++) {
             arguments[i].point(givenArguments[i]);
         }
-        clearRecord();
+        clearJournalRecord();
         skipsJournal = false;
-        isRecordComplete = false;
+        isJournalRecordComplete = false;
         secretArgumentBits = 0;
-        replyOffloadThreshold = newSession.reply().size() + (long) REPLY_ON_LOOP_BYTES_MAX;
+        replyOffloadThreshold = newSession.reply().size() + (long) EVENT_LOOP_REPLY_BYTES_MAX;
     }
 
     private void growArgumentSlices() {
@@ -168,19 +168,19 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Hides an argument from MONITOR and the slow log.
     public void markSecret(int index) {
-        secretArgumentBits |= 1L << Math.min(index, LAST_SECRET_BIT);
+        secretArgumentBits |= 1L << Math.min(index, SHARED_SECRET_BIT_INDEX);
     }
 
     /// Like [#markSecret(int)], for all arguments from `index` on.
     public void markSecretFrom(int index) {
-        for (int i = index; i < Math.min(argumentCount, LAST_SECRET_BIT + 1); i++) {
+        for (int i = index; i < Math.min(argumentCount, SHARED_SECRET_BIT_INDEX + 1); i++) {
             markSecret(i);
         }
     }
 
     /// Whether [#markSecret(int)] was called for the argument.
     public boolean isSecret(int index) {
-        return (secretArgumentBits & 1L << Math.min(index, LAST_SECRET_BIT)) != 0;
+        return (secretArgumentBits & 1L << Math.min(index, SHARED_SECRET_BIT_INDEX)) != 0;
     }
 
     @Override
@@ -204,7 +204,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     private Slice uncachedArgument(int index) {
         var from = requests;
         return from == null
-                ? givenArguments[index]
+                ? explicitArguments[index]
                 : new Slice().point(from.address(requestIndex, index), from.length(requestIndex, index));
     }
 
@@ -262,7 +262,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Whether another server, or this one before a restart, has accepted the command already. Limits that depend
     /// on the configuration do not apply to it.
-    public boolean isFromServer() {
+    public boolean isReplicatedOrReplayed() {
         return cannotBeRefused() || session.isSlotMigration();
     }
 
@@ -271,7 +271,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// @param number in the range of `databases`
     /// @throws CommandException if clients have used as many databases as the memory limit allows
     public void useDatabase(int number) {
-        if (!isFromServer() && !data().tryUseDatabase(number)) {
+        if (!isReplicatedOrReplayed() && !dataAccess().tryUseDatabase(number)) {
             throw CommandException.TOO_MANY_DATABASES;
         }
     }
@@ -284,7 +284,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
         return caller == Caller.MASTER || caller == Caller.REPLAY;
     }
 
-    /// Like [#isFromServer()], but false for the commands of a Redis master.
+    /// Like [#isReplicatedOrReplayed()], but false for the commands of a Redis master.
     public boolean isFromJournal() {
         return session.delegation().originSession().caller() == Caller.REPLAY || session.isSlotMigration();
     }
@@ -316,7 +316,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// The whole keyspace, for code shared with callers that are not commands.
     @Override
-    public Access data() {
+    public Access dataAccess() {
         var available = access;
         if (available == null) {
             throw new IllegalStateException(command.name + " needs data, and this server has none");
@@ -325,48 +325,48 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     public Strings strings() {
-        return data().strings();
+        return dataAccess().strings();
     }
 
     public Bitmaps bitmaps() {
-        return data().bitmaps();
+        return dataAccess().bitmaps();
     }
 
     public HyperLogLogs hyperLogLogs() {
-        return data().hyperLogLogs();
+        return dataAccess().hyperLogLogs();
     }
 
     public Hashes hashes() {
-        return data().hashes();
+        return dataAccess().hashes();
     }
 
     public Sets sets() {
-        return data().sets();
+        return dataAccess().sets();
     }
 
     /// See [Access#secondSetsView()].
     public Sets otherSets() {
-        return data().secondSetsView();
+        return dataAccess().secondSetsView();
     }
 
     public Streams streams() {
-        return data().streams();
+        return dataAccess().streams();
     }
 
     public SetBuilder setBuilder() {
-        return data().setBuilder();
+        return dataAccess().setBuilder();
     }
 
     public Lists lists() {
-        return data().lists();
+        return dataAccess().lists();
     }
 
     public SortedSets sortedSets() {
-        return data().sortedSets();
+        return dataAccess().sortedSets();
     }
 
     public Keys keys() {
-        return data().keys();
+        return dataAccess().keys();
     }
 
     /// The time at which the command happens, in milliseconds since 1970; the same for all commands of a transaction.
@@ -377,7 +377,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// The current time in milliseconds since 1970, for computing expiry times. Unlike [#nowMs()], this is the real
     /// time even in commands that run with expiry switched off.
     public long clockMs() {
-        return nowMs() == Access.BEFORE_ANY_EXPIRY ? data().wallClockMs() : nowMs();
+        return nowMs() == Access.BEFORE_ANY_EXPIRY ? dataAccess().wallClockMs() : nowMs();
     }
 
     /// Whether the command may block its session. In a transaction, in a script or on a worker thread it may not.
@@ -388,11 +388,11 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// Whether the command may wait for keys, which is also possible on a worker thread. If not, it replies at once
     /// as if it had timed out.
     public boolean mayAwaitKeys() {
-        return !session.isInMulti() && !session.isScriptSession() && !isFromServer();
+        return !session.isInMulti() && !session.isScriptSession() && !isReplicatedOrReplayed();
     }
 
     /// Blocks the session until one of the awaited keys has a value; replies with nil if the command may not wait.
-    public void awaitOrNil(AwaitedKeys awaited) {
+    public void awaitKeysOrReplyNil(AwaitedKeys awaited) {
         if (mayAwaitKeys()) {
             control.blockOnKeys(this, awaited);
         } else {
@@ -408,35 +408,35 @@ public final class Call implements Arguments, CommandMemory.Owner {
 
     /// Declares how much work the command will do; call it before changing anything. If the work is too much for an
     /// event loop, this method throws: the partial reply is dropped, and the command starts again on a worker
-    /// thread. If it cannot restart, it [hands off the event loop][DispatchControl#handOffLoop()] instead.
+    /// thread. If it cannot restart, it [hands off the event loop][DispatchControl#handOffEventLoop()] instead.
     ///
     /// @param steps an estimate in units of 100 ns, roughly the number of elements that are read or returned
     public void expectWork(long steps) {
-        if (steps > STEPS_ON_LOOP_MAX && steps > control.stepsOnLoopMax()) {
+        if (steps > EVENT_LOOP_WORK_MAX && steps > control.eventLoopWorkMax()) {
             if (mayMoveToWorker()) {
                 throw OffloadException.INSTANCE;
             }
-            control.handOffLoop();
+            control.handOffEventLoop();
         }
     }
 
     /// Like [#expectWork(long)], for bytes that are copied or filled.
-    public void expectBytes(long bytes) {
-        if (bytes > REPLY_ON_LOOP_BYTES_MAX) {
-            expectWork(bytes / BYTES_COPIED_IN_A_STEP);
+    public void expectBytesCopied(long bytes) {
+        if (bytes > EVENT_LOOP_REPLY_BYTES_MAX) {
+            expectWork(bytes / BYTES_COPIED_PER_STEP);
         }
     }
 
-    /// Like [#expectBytes(long)], for the reply of a command that changes data. Call it before the change: if the reply
-    /// turned out too long afterwards, the elements that the command removed would be lost.
+    /// Like [#expectBytesCopied(long)], for the reply of a command that changes data. Call it before the change:
+    /// if the reply turned out too long afterwards, the elements that the command removed would be lost.
     ///
     /// @param bytes the total size of all elements
     /// @throws CommandException if the reply would exceed the client's limits
-    public void expectReply(long bytes, long elements) {
-        if (bytes > REPLY_ON_LOOP_BYTES_MAX) {
-            expectBytes(bytes);
-            session.replyLimit().reserve(bytes + elements * REPLY_BYTES_FOR_AN_ELEMENT);
-            memory.reserve(command.isWrite ? 2 * bytes : 0); // the elements may also go to a key or the journal
+    public void expectReplySize(long bytes, long elements) {
+        if (bytes > EVENT_LOOP_REPLY_BYTES_MAX) {
+            expectBytesCopied(bytes);
+            session.replyLimit().reserve(bytes + elements * ELEMENT_OVERHEAD_BYTES);
+            memory.reserveOffHeap(command.isWrite ? 2 * bytes : 0); // the elements may also go to a key or the journal
         }
     }
 
@@ -447,7 +447,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
         long extent = keys().estimateReadWork(key);
         expectWork(extent);
         if (extent > 0 && (session.isScriptSession() || mayMoveToWorker())) {
-            expectWork(keys().memoryUsageBytes(key, STEPS_ON_LOOP_MAX)
+            expectWork(keys().memoryUsageBytes(key, EVENT_LOOP_WORK_MAX)
                     / bytesPerStep); // exact, because there are few elements
         }
     }
@@ -458,15 +458,15 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// @param bytes the size of the data that the call will add
     /// @throws CommandException if there is not enough memory
     public void requireMemory(long bytes) {
-        if (!cannotBeRefused() && !control.hasRoom(bytes)) {
+        if (!cannotBeRefused() && !control.fitsInMaxmemory(bytes)) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        memory.reserve(bytes);
+        memory.reserveOffHeap(bytes);
     }
 
     @Override
-    public boolean isDataBelowCeiling() {
-        return control.isBelowCeiling(0);
+    public boolean hasRoomForMoreData() {
+        return control.fitsInProcessMemory(0);
     }
 
     @Override
@@ -485,28 +485,28 @@ public final class Call implements Arguments, CommandMemory.Owner {
     /// writes each argument as a bulk string. Each further call adds another command; all of them are replayed
     /// atomically.
     public RespWriter journalAs(int argumentCount) {
-        recordedCommandCount++;
-        lastRecordedOffset = journalRecord.size();
+        journalledCommandCount++;
+        lastJournalledCommandOffset = journalRecord.size();
         journalRecord.array(argumentCount);
         return journalRecord;
     }
 
     /// Removes the last command of [#journalAs] if a failure has left it incomplete. No node could replay it.
-    public void dropIncompleteCommand() {
-        if (recordedCommandCount == 0) {
+    public void dropIncompleteJournalCommand() {
+        if (journalledCommandCount == 0) {
             return;
         }
-        long start = journalRecord.address() + lastRecordedOffset;
+        long start = journalRecord.address() + lastJournalledCommandOffset;
         if (new RespReader(RespLimits.INTERNAL)
                         .read(start, journalRecord.address() + journalRecord.size(), new Requests(), 1)
                 == start) {
-            journalRecord.truncate(lastRecordedOffset);
-            recordedCommandCount--;
+            journalRecord.truncate(lastJournalledCommandOffset);
+            journalledCommandCount--;
         }
     }
 
     /// Keeps the record of [#journalAs] small, for a caller that never reads the record.
-    public void discardLongRecords() {
+    public void discardLongJournalRecords() {
         journalRecord.setGrowthCheck(new RespWriter.GrowthCheck() {
             @Override
             public void beforeGrowth(long bytes) {
@@ -526,17 +526,17 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Declares that the call changes nothing more. If it fails from here on, it is journalled as if it had succeeded.
-    public void markRecordComplete() {
-        isRecordComplete = true;
+    public void markJournalRecordComplete() {
+        isJournalRecordComplete = true;
     }
 
-    public boolean isRecordComplete() {
-        return isRecordComplete;
+    public boolean isJournalRecordComplete() {
+        return isJournalRecordComplete;
     }
 
     /// How many commands [#journalAs] began.
-    public int recordedCommandCount() {
-        return recordedCommandCount;
+    public int journalledCommandCount() {
+        return journalledCommandCount;
     }
 
     /// The commands that were written with [#journalAs].
@@ -545,9 +545,9 @@ public final class Call implements Arguments, CommandMemory.Owner {
     }
 
     /// Drops what was written with [#journalAs], and frees a large buffer.
-    public void clearRecord() {
-        if (recordedCommandCount > 0) {
-            recordedCommandCount = 0;
+    public void clearJournalRecord() {
+        if (journalledCommandCount > 0) {
+            journalledCommandCount = 0;
             journalRecord.clear();
         }
     }

@@ -85,7 +85,7 @@ public final class Command implements QueuedCommand {
         this.firstKey = keyLayout.firstKey();
         this.lastKey = keyLayout.lastKey();
         this.keyStep = keyLayout.keyStep();
-        this.hasMovableKeys = keyLayout.isMovable();
+        this.hasMovableKeys = keyLayout.hasMovableKeys();
         this.isRead = declaration.isRead;
         this.isWrite = declaration.isWrite;
         this.mayAddData = isWrite && declaration.keyAccesses().stream().anyMatch(KeyAccess::addsData);
@@ -111,7 +111,7 @@ public final class Command implements QueuedCommand {
     }
 
     /// Begins the declaration of a command that only holds subcommands, which are declared beside it as `name|sub`.
-    public static Declaration holdsSubcommands(String name, Flag... flags) {
+    public static Declaration declareContainer(String name, Flag... flags) {
         return new Declaration(new Syntax(name), false, false, flags).arity(-2);
     }
 
@@ -131,7 +131,7 @@ public final class Command implements QueuedCommand {
 
     /// Whether the call may change keys or write to the journal. Such calls wait while writes are paused.
     public boolean mayWrite(Call call) {
-        return isWrite || (has(Flag.MAY_REPLICATE) && declaration.mayCallReplicate.test(call));
+        return isWrite || (has(Flag.MAY_REPLICATE) && declaration.replicationCondition.test(call));
     }
 
     /// Whether a journal record or a snapshot may contain this command.
@@ -157,7 +157,7 @@ public final class Command implements QueuedCommand {
     /// Whether a worker thread can run the whole command. Commands that concern the connection stay on its event loop,
     /// and scripts decide for themselves when to move to a worker thread.
     public boolean mayMoveToWorker() {
-        return (isRead || isWrite) && group != Group.SCRIPTING && !declaration.staysOnLoop;
+        return (isRead || isWrite) && group != Group.SCRIPTING && !declaration.staysOnEventLoop;
     }
 
     @Override
@@ -166,17 +166,17 @@ public final class Command implements QueuedCommand {
     }
 
     @Override
-    public boolean needsFreshData() {
+    public boolean isDeniedOnStaleReplica() {
         return !has(Flag.STALE);
     }
 
     @Override
-    public boolean needsLoadedData() {
+    public boolean isDeniedWhileLoading() {
         return !has(Flag.LOADING);
     }
 
     @Override
-    public boolean needsConnection() {
+    public boolean isBoundToConnection() {
         return has(Flag.NOSCRIPT) && !isRead && !isWrite && group != Group.SCRIPTING;
     }
 
@@ -195,8 +195,8 @@ public final class Command implements QueuedCommand {
     /// @return the handler for the rest, to be called with the locks held. If the preparation failed, the handler
     ///     throws its error
     /// @throws OffloadException if the call must run on another thread
-    public Handler prepare(Call call) {
-        var preparation = declaration.preparation;
+    public Handler prepareBeforeLocking(Call call) {
+        var preparation = declaration.prepareBeforeLocking;
         if (preparation == null) {
             return handler;
         }
@@ -332,7 +332,7 @@ public final class Command implements QueuedCommand {
         return declaration.keyAccesses();
     }
 
-    void register(int id, Group group) {
+    void assignIdAndGroup(int id, Group group) {
         this.id = id;
         this.group = group;
         boolean isScripting = group == Group.SCRIPTING && !has(Flag.ALLOW_BUSY); // not SCRIPT KILL, for instance

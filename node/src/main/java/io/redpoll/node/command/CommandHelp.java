@@ -9,12 +9,12 @@ import com.google.common.base.Ascii;
 ///             .since("5.0.0", "O(1)")
 ///             .by(CommandHelp::run);
 public final class CommandHelp {
-    public static final String SUMMARY = "Lists the subcommands.";
+    public static final String HELP_SUMMARY = "Lists the subcommands.";
 
     private CommandHelp() {}
 
     /// Replies with an array of lines: the syntax of each subcommand, and below it, indented, its summary.
-    public static void run(Call call) {
+    public static void replyWithHelp(Call call) {
         var container = call.command().container();
         if (container == null) {
             throw new IllegalStateException(call.command() + " is not a subcommand");

@@ -78,51 +78,51 @@ public final class CommandInfo {
         writeStringSet(access.flagNames(), reply);
         switch (spec) {
             case Range range -> {
-                writeBeginSearch("index", "index", range.first(), reply);
-                writeFindKeys("range", reply, "lastkey", range.last(), "keystep", range.step(), "limit", 0);
+                writeBeginSearchSpec("index", "index", range.first(), reply);
+                writeFindKeysSpec("range", reply, "lastkey", range.last(), "keystep", range.step(), "limit", 0);
             }
             case Counted counted -> {
-                writeBeginSearch("index", "index", counted.numkeysIndex(), reply);
-                writeFindKeys("keynum", reply, "keynumidx", 0, "firstkey", 1, "keystep", counted.step());
+                writeBeginSearchSpec("index", "index", counted.numkeysIndex(), reply);
+                writeFindKeysSpec("keynum", reply, "keynumidx", 0, "firstkey", 1, "keystep", counted.step());
             }
             case Behind behind -> {
-                writePartHeader("begin_search", "keyword", 2, reply);
+                writeKeySpecPartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
                 reply.bulk(behind.keyword());
                 reply.bulk("startfrom");
-                reply.integer(behind.searchStart());
-                writeFindKeys("range", reply, "lastkey", 0, "keystep", 1, "limit", 0);
+                reply.integer(behind.searchStartIndex());
+                writeFindKeysSpec("range", reply, "lastkey", 0, "keystep", 1, "limit", 0);
             }
             case HalfAfter half -> {
-                writePartHeader("begin_search", "keyword", 2, reply);
+                writeKeySpecPartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
                 reply.bulk(half.keyword());
                 reply.bulk("startfrom");
-                reply.integer(half.searchStart());
-                writeFindKeys("range", reply, "lastkey", -1, "keystep", 1, "limit", 2);
+                reply.integer(half.searchStartIndex());
+                writeFindKeysSpec("range", reply, "lastkey", -1, "keystep", 1, "limit", 2);
             }
             case Rest rest -> {
-                writePartHeader("begin_search", "keyword", 2, reply);
+                writeKeySpecPartHeader("begin_search", "keyword", 2, reply);
                 reply.bulk("keyword");
                 reply.bulk(rest.keyword());
                 reply.bulk("startfrom");
                 reply.integer(-2);
-                writeFindKeys("range", reply, "lastkey", -1, "keystep", 1, "limit", 0);
+                writeFindKeysSpec("range", reply, "lastkey", -1, "keystep", 1, "limit", 0);
             }
             case Unknown unknown -> {
-                writePartHeader("begin_search", "unknown", 0, reply);
-                writePartHeader("find_keys", "unknown", 0, reply);
+                writeKeySpecPartHeader("begin_search", "unknown", 0, reply);
+                writeKeySpecPartHeader("find_keys", "unknown", 0, reply);
             }
         }
     }
 
-    private static void writeBeginSearch(String type, String name, int value, RespWriter reply) {
-        writePartHeader("begin_search", type, 1, reply);
+    private static void writeBeginSearchSpec(String type, String name, int value, RespWriter reply) {
+        writeKeySpecPartHeader("begin_search", type, 1, reply);
         reply.bulk(name);
         reply.integer(value);
     }
 
-    private static void writeFindKeys(
+    private static void writeFindKeysSpec(
             String type,
             RespWriter reply,
             String firstName,
@@ -131,7 +131,7 @@ public final class CommandInfo {
             int secondValue,
             String thirdName,
             int thirdValue) {
-        writePartHeader("find_keys", type, 3, reply);
+        writeKeySpecPartHeader("find_keys", type, 3, reply);
         reply.bulk(firstName);
         reply.integer(firstValue);
         reply.bulk(secondName);
@@ -140,7 +140,7 @@ public final class CommandInfo {
         reply.integer(thirdValue);
     }
 
-    private static void writePartHeader(String name, String type, int fieldCount, RespWriter reply) {
+    private static void writeKeySpecPartHeader(String name, String type, int fieldCount, RespWriter reply) {
         reply.bulk(name);
         reply.map(2);
         reply.bulk("type");

@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
 /// has accepted force a reservation, because they must run. Used by the thread of its [Call].
 public final class CommandMemory {
     /// Smaller amounts fit into the margins of the [MemoryCeiling] and the [HeapBudget].
-    private static final int UNRESERVED_BYTES_MAX = 1 << 20;
+    private static final int UNRESERVED_OFF_HEAP_BYTES_MAX = 1 << 20;
 
     private static final int UNRESERVED_HEAP_BYTES_MAX = 128 << 10;
 
@@ -30,7 +30,7 @@ public final class CommandMemory {
             Math.clamp(HeapBudget.COMMANDS.bytesMax() / BYTES_PER_ARGUMENT, 1, Integer.MAX_VALUE);
 
     /// A record or a command of a snapshot must fit into a buffer of 2 GiB, even with two more copies of its key.
-    private static final long RECORD_BYTES_MAX = 1536L << 20;
+    private static final long JOURNAL_RECORD_BYTES_MAX = 1536L << 20;
 
     private static final int RETRIES_MAX = 200;
     private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(5);
@@ -39,13 +39,13 @@ public final class CommandMemory {
     interface Owner {
         Session session();
 
-        Access data();
+        Access dataAccess();
 
         /// Whether a lack of memory cannot refuse the command.
         boolean cannotBeRefused();
 
         /// Whether the process has room for more data before the next eviction.
-        boolean isDataBelowCeiling();
+        boolean hasRoomForMoreData();
 
         /// Leaves the event loop if the command is of a kind that can wait for memory on a worker thread.
         ///
@@ -53,18 +53,18 @@ public final class CommandMemory {
         void leaveLoopToAwaitMemory();
     }
 
-    private final Owner call;
+    private final Owner owner;
     private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
-    private final MemoryReservation stepReservation = new MemoryReservation(MemoryCeiling.PROCESS);
+    private final MemoryReservation nextAllocationReservation = new MemoryReservation(MemoryCeiling.PROCESS);
     private final ForcedReservation forcedReservation = new ForcedReservation(MemoryCeiling.PROCESS);
     private long reservedBytes;
     private long unreservedBytes;
-    private long resultBytes;
+    private long temporaryResultBytes;
     private boolean hasReservation;
     private boolean hasLargeResult;
 
-    CommandMemory(Owner call) {
-        this.call = call;
+    CommandMemory(Owner owner) {
+        this.owner = owner;
     }
 
     /// Like [LoadLimit#heapHasRoom(long)], for a command with this many arguments.
@@ -75,8 +75,8 @@ public final class CommandMemory {
     /// Checks that the journal or a snapshot can hold this many bytes of arguments as one record.
     ///
     /// @throws CommandException if it cannot
-    public void requireFitsInRecord(long bytes) {
-        if (bytes > RECORD_BYTES_MAX && !call.cannotBeRefused()) {
+    public void requireFitsInJournalRecord(long bytes) {
+        if (bytes > JOURNAL_RECORD_BYTES_MAX && !owner.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
@@ -84,10 +84,10 @@ public final class CommandMemory {
     /// Reserves memory outside the heap.
     ///
     /// @throws CommandException if the process has no room
-    public void reserve(long bytes) {
-        if (call.cannotBeRefused()) {
+    public void reserveOffHeap(long bytes) {
+        if (owner.cannotBeRefused()) {
             awaitRoom(bytes);
-        } else if (bytes > UNRESERVED_BYTES_MAX) {
+        } else if (bytes > UNRESERVED_OFF_HEAP_BYTES_MAX) {
             var ceiling = MemoryCeiling.PROCESS;
             reserveWithRetries(() -> ceiling.tryReserve(bytes), bytes < ceiling.bytes() / 4);
             reservedBytes += bytes;
@@ -99,7 +99,7 @@ public final class CommandMemory {
     /// @return false if the process has no room, or the whole reservation would exceed `totalBytesMax`
     public boolean tryReserveMore(long bytes, long totalBytesMax) {
         unreservedBytes += bytes;
-        if (unreservedBytes <= UNRESERVED_BYTES_MAX || call.cannotBeRefused()) {
+        if (unreservedBytes <= UNRESERVED_OFF_HEAP_BYTES_MAX || owner.cannotBeRefused()) {
             return true;
         }
         if (reservedBytes + unreservedBytes > totalBytesMax || !MemoryCeiling.PROCESS.tryReserve(unreservedBytes)) {
@@ -113,18 +113,18 @@ public final class CommandMemory {
 
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
     public void awaitRoom(long bytes) {
-        LargeResults.OF_PROCESS.awaitRoom(bytes);
+        LargeResults.PROCESS_WIDE.awaitRoom(bytes);
         forcedReservation.growTo(bytes);
-        call.data().awaitFreeMemory(bytes);
+        owner.dataAccess().awaitFreeMemory(bytes);
     }
 
-    /// Like [#reserve(long)], in the heap.
+    /// Like [#reserveOffHeap(long)], in the heap.
     public void reserveHeap(long bytes) {
         if (bytes <= UNRESERVED_HEAP_BYTES_MAX) {
             return;
         }
-        if (call.cannotBeRefused()) {
-            call.data().requireHeapForMasterCommand(bytes);
+        if (owner.cannotBeRefused()) {
+            owner.dataAccess().requireHeapForMasterCommand(bytes);
         } else {
             reserveWithRetries(() -> heap.tryCharge(bytes), bytes < heap.bytesMax());
         }
@@ -134,7 +134,7 @@ public final class CommandMemory {
     ///
     /// @throws CommandException if it has none
     public void requireRoom(long bytes) {
-        if (bytes > MemoryCeiling.PROCESS.unreservedRoomBytes() + reservedBytes && !call.cannotBeRefused()) {
+        if (bytes > MemoryCeiling.PROCESS.unreservedRoomBytes() + reservedBytes && !owner.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
@@ -145,7 +145,7 @@ public final class CommandMemory {
     /// @throws CommandException if the data takes too much of the process's memory
     public void requireRoomForData() {
         requireRoom(0);
-        if (!call.cannotBeRefused() && !call.isDataBelowCeiling()) {
+        if (!owner.cannotBeRefused() && !owner.hasRoomForMoreData()) {
             throw CommandException.OUT_OF_MEMORY;
         }
     }
@@ -154,26 +154,26 @@ public final class CommandMemory {
     ///
     /// @param laterBytes what is needed to complete the result; not reserved, because that measures the process
     public void requireRoomForResult(long bytes, long laterBytes) {
-        resultBytes += BYTES_PER_ARGUMENT + bytes;
-        if (call.cannotBeRefused()) {
+        temporaryResultBytes += BYTES_PER_ARGUMENT + bytes;
+        if (owner.cannotBeRefused()) {
             awaitRoom(bytes + laterBytes);
-        } else if (resultBytes > UNRESERVED_BYTES_MAX) {
-            if (!LargeResults.OF_PROCESS.mayGrow()) {
+        } else if (temporaryResultBytes > UNRESERVED_OFF_HEAP_BYTES_MAX) {
+            if (!LargeResults.PROCESS_WIDE.mayResultsGrow()) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
             if (!hasLargeResult) {
                 hasLargeResult = true;
-                LargeResults.OF_PROCESS.begin();
+                LargeResults.PROCESS_WIDE.registerResult();
             }
-            stepReservation.close();
+            nextAllocationReservation.close();
             requireRoom(bytes + laterBytes + reservedBytes); // the journal will need what is reserved
-            reserveStep(bytes);
+            reserveNextAllocation(bytes);
         }
     }
 
     /// Keeps other commands from finding the same room for a large allocation, until the next one.
-    private void reserveStep(long bytes) {
-        if (!stepReservation.tryReserveNextStep(bytes)) {
+    private void reserveNextAllocation(long bytes) {
+        if (!nextAllocationReservation.tryReserveNextStep(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
@@ -184,23 +184,23 @@ public final class CommandMemory {
     /// @param totalBytes the size of this buffer and of the earlier ones
     /// @throws CommandException if the buffers exceed the limit for all clients, or the process has no room
     public void requireRoomForBuffer(long bytes, long totalBytes) {
-        if (call.cannotBeRefused()) {
+        if (owner.cannotBeRefused()) {
             awaitRoom(bytes);
-            call.data().requireRoomForBuffers(bytes);
+            owner.dataAccess().requireRoomForBuffers(bytes);
         } else {
-            call.session().requireOffHeapRoom(totalBytes);
+            owner.session().requireOffHeapRoom(totalBytes);
             if (MemoryCeiling.isAboveLimitWith(totalBytes)) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
-            reserveStep(bytes);
+            reserveNextAllocation(bytes);
         }
     }
 
     private void reserveWithRetries(BooleanSupplier attempt, boolean mayFitLater) {
-        var session = call.session();
+        var session = owner.session();
         for (int retries = 0; !attempt.getAsBoolean(); retries++) {
             if (mayFitLater) {
-                call.leaveLoopToAwaitMemory();
+                owner.leaveLoopToAwaitMemory();
             }
             if (!mayFitLater || !session.isOffloaded() || session.isInMulti() || retries == RETRIES_MAX) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
@@ -220,16 +220,16 @@ public final class CommandMemory {
         }
         if (hasLargeResult) {
             hasLargeResult = false;
-            LargeResults.OF_PROCESS.end();
+            LargeResults.PROCESS_WIDE.unregisterResult();
         }
-        stepReservation.close();
+        nextAllocationReservation.close();
         forcedReservation.close();
         unreservedBytes = 0;
-        resultBytes = 0;
+        temporaryResultBytes = 0;
     }
 
     /// Whether a running command of this process holds a large temporary result. Safe for any thread.
     public static boolean isAnyLargeResultHeld() {
-        return LargeResults.OF_PROCESS.isAnyHeld();
+        return LargeResults.PROCESS_WIDE.isAnyHeld();
     }
 }

@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 public final class CommandTable {
     private final List<Command> allCommands;
     private final NameTable<Command> byOriginalName;
-    private final Map<String, Command> byNewName = new HashMap<>();
+    private final Map<String, Command> renamedByNewName = new HashMap<>();
     private final List<Command> topLevelCommands;
-    private final NameTable<Command> byUnchangedName;
+    private final NameTable<Command> notRenamedByName;
     private final Map<String, Command> byFullName = new HashMap<>();
 
     private CommandTable(List<Command> allCommands, Map<String, String> newNames) {
@@ -32,12 +32,12 @@ public final class CommandTable {
                 .toList();
         var offered = Set.copyOf(known.values());
         byOriginalName = new NameTable<>(declared, Command::simpleName);
-        byUnchangedName = newNames.isEmpty() ? byOriginalName : new NameTable<>(unchanged, Command::simpleName);
+        notRenamedByName = newNames.isEmpty() ? byOriginalName : new NameTable<>(unchanged, Command::simpleName);
         topLevelCommands = declared.stream().filter(offered::contains).toList();
         declared.stream().filter(command -> !offered.contains(command)).forEach(this::removeFromIndex);
         known.forEach((name, command) -> {
             if (!name.equals(command.name)) {
-                byNewName.put(name, command);
+                renamedByNewName.put(name, command);
                 command.markRenamed();
             }
         });
@@ -75,13 +75,13 @@ public final class CommandTable {
         var found = new ArrayList<Command>();
         for (var family : families) {
             for (var command : declaredBy(family)) {
-                command.register(-1, family.group());
+                command.assignIdAndGroup(-1, family.group());
                 found.add(command);
             }
         }
         found.sort(Comparator.comparing(command -> command.name));
         for (int id = 0; id < found.size(); id++) {
-            found.get(id).register(id, found.get(id).group());
+            found.get(id).assignIdAndGroup(id, found.get(id).group());
         }
         return new CommandTable(found, newNames);
     }
@@ -134,10 +134,10 @@ public final class CommandTable {
     /// The command that clients call by this name, ignoring case, or null. For a command with subcommands, this is the
     /// container: see [Command#subcommand].
     public @Nullable Command find(Slice name) {
-        var found = byUnchangedName.find(name);
-        return found != null || byNewName.isEmpty() || name.length() > Slice.TEXT_BYTES_MAX
+        var found = notRenamedByName.find(name);
+        return found != null || renamedByNewName.isEmpty() || name.length() > Slice.TEXT_BYTES_MAX
                 ? found
-                : byNewName.get(Ascii.toLowerCase(name.toString()));
+                : renamedByNewName.get(Ascii.toLowerCase(name.toString()));
     }
 
     /// The command with this original name. `rename-command` changes only the name that clients use, not the one

@@ -24,12 +24,12 @@ public final class Declaration {
     KeyFinder.@Nullable Finder customKeyFinder;
     boolean isContainer;
     boolean usesUndeclaredKeys;
-    boolean staysOnLoop;
+    boolean staysOnEventLoop;
 
     @Nullable
-    Function<Call, Handler> preparation;
+    Function<Call, Handler> prepareBeforeLocking;
 
-    Predicate<Call> mayCallReplicate = call -> true;
+    Predicate<Call> replicationCondition = call -> true;
 
     private int arity;
     private List<KeyAccess> keyAccesses = List.of();
@@ -118,22 +118,22 @@ public final class Declaration {
     }
 
     /// The command never moves to a worker thread, because its client must wait for work in the background.
-    public Declaration staysOnLoop() {
-        staysOnLoop = true;
+    public Declaration staysOnEventLoop() {
+        staysOnEventLoop = true;
         return this;
     }
 
     /// A method that does the work for which no lock is needed, such as compiling a program. It returns the handler for
     /// the rest. Transactions and scripts, which hold their locks already, call the command's own handler.
     public Declaration preparedBy(Function<Call, Handler> preparation) {
-        this.preparation = preparation;
+        this.prepareBeforeLocking = preparation;
         return this;
     }
 
     /// Sets the test for whether a particular call of a command with [Flag#MAY_REPLICATE] may replicate. By default,
     /// every call may.
     public Declaration replicatesIf(Predicate<Call> condition) {
-        mayCallReplicate = condition;
+        replicationCondition = condition;
         return this;
     }
 

@@ -36,12 +36,12 @@ public interface DispatchControl {
 
     /// Whether `maxmemory` allows this much more data. The check uses the memory that was in use when the command
     /// began; the next command evicts any excess.
-    default boolean hasRoom(long bytes) {
+    default boolean fitsInMaxmemory(long bytes) {
         return true;
     }
 
     /// Whether the process has room for this much more data before the next eviction.
-    default boolean isBelowCeiling(long moreBytes) {
+    default boolean fitsInProcessMemory(long moreBytes) {
         return true;
     }
 
@@ -49,17 +49,17 @@ public interface DispatchControl {
     default void sendToMonitors(Call call) {}
 
     /// The most work that a command may do on its event loop, in the steps of [Call#expectWork(long)]. Never less
-    /// than [Call#STEPS_ON_LOOP_MAX].
-    default long stepsOnLoopMax() {
-        return Call.STEPS_ON_LOOP_MAX;
+    /// than [Call#EVENT_LOOP_WORK_MAX].
+    default long eventLoopWorkMax() {
+        return Call.EVENT_LOOP_WORK_MAX;
     }
 
     /// Called when the command in progress is slow and cannot restart on a worker thread. If possible, another
     /// thread serves the other clients of the event loop until the command ends.
-    default void handOffLoop() {}
+    default void handOffEventLoop() {}
 
     /// Whether the event loop has been handed off for another command, so that this one cannot do the same.
-    default boolean isLoopHandedOff() {
+    default boolean isEventLoopHandedOff() {
         return false;
     }
 

@@ -26,8 +26,8 @@ public final class KeyFinder {
     boolean find(Arguments call, KeyPositions into) {
         for (int i = 0; i < specs.length; i++) {
             boolean isValid = switch (specs[i]) {
-                case Range range -> findRange(range, call, accesses[i], into);
-                case Counted counted -> findCounted(counted, call, accesses[i], into);
+                case Range range -> findKeysInRange(range, call, accesses[i], into);
+                case Counted counted -> findKeysAfterNumkeys(counted, call, accesses[i], into);
                 case KeySpec other -> throw new IllegalStateException("the keys of " + call.at(0) + " need a method");
             };
             if (!isValid) {
@@ -38,7 +38,7 @@ public final class KeyFinder {
         return true;
     }
 
-    private static boolean findRange(Range range, Arguments call, KeyAccess access, KeyPositions into) {
+    private static boolean findKeysInRange(Range range, Arguments call, KeyAccess access, KeyPositions into) {
         int last = range.last() < 0 ? call.count() + range.last() : range.first() + range.last();
         for (int position = range.first(); position <= last; position += range.step()) {
             into.add(position, access);
@@ -46,7 +46,7 @@ public final class KeyFinder {
         return true;
     }
 
-    private static boolean findCounted(Counted counted, Arguments call, KeyAccess access, KeyPositions into) {
+    private static boolean findKeysAfterNumkeys(Counted counted, Arguments call, KeyAccess access, KeyPositions into) {
         var number = call.at(counted.numkeysIndex());
         long keys = number.isLong() ? number.toLong() : -1;
         if (keys < 0 || keys > call.count() || counted.numkeysIndex() + keys * counted.step() >= call.count()) {

@@ -10,8 +10,8 @@ import java.util.List;
 ///
 /// @param firstKey position of the first key, or 0 if no position is fixed
 /// @param lastKey position of the last key; negative counts from the end
-/// @param isMovable whether the short form does not describe all keys
-record KeyLayout(List<KeySpec> specs, int firstKey, int lastKey, int keyStep, boolean isMovable) {
+/// @param hasMovableKeys whether the short form does not describe all keys
+record KeyLayout(List<KeySpec> specs, int firstKey, int lastKey, int keyStep, boolean hasMovableKeys) {
     static KeyLayout of(List<Argument> arguments, int nameWordCount) {
         var specs = new ArrayList<KeySpec>();
         int position = nameWordCount;
@@ -28,7 +28,7 @@ record KeyLayout(List<KeySpec> specs, int firstKey, int lastKey, int keyStep, bo
     }
 
     static KeyLayout of(List<KeySpec> specs) {
-        var brief = shortForm(specs);
+        var brief = legacyKeyRange(specs);
         boolean isMovable = specs.stream().anyMatch(spec -> !(spec instanceof Range));
         return new KeyLayout(List.copyOf(specs), brief.first(), brief.last(), brief.step(), isMovable);
     }
@@ -71,10 +71,10 @@ record KeyLayout(List<KeySpec> specs, int firstKey, int lastKey, int keyStep, bo
     }
 
     /// Computes the first key, last key and step. As in Redis, several ranges are merged only if they are adjacent.
-    private static Range shortForm(List<KeySpec> specs) {
+    private static Range legacyKeyRange(List<KeySpec> specs) {
         var none = new Range(0, 0, 0);
         if (specs.size() == 1 && specs.getFirst() instanceof Range range) {
-            return withAbsoluteLast(range);
+            return withAbsoluteLastKey(range);
         }
         int first = 0;
         int last = 0;
@@ -82,7 +82,7 @@ record KeyLayout(List<KeySpec> specs, int firstKey, int lastKey, int keyStep, bo
             if (!(spec instanceof Range range)) {
                 continue;
             }
-            var here = withAbsoluteLast(range);
+            var here = withAbsoluteLastKey(range);
             if (here.step() != 1 || (first > 0 && here.first() != last + 1)) {
                 return none;
             }
@@ -92,7 +92,7 @@ record KeyLayout(List<KeySpec> specs, int firstKey, int lastKey, int keyStep, bo
         return first == 0 ? none : new Range(first, last, 1);
     }
 
-    private static Range withAbsoluteLast(Range range) {
+    private static Range withAbsoluteLastKey(Range range) {
         return new Range(range.first(), range.last() < 0 ? range.last() : range.first() + range.last(), range.step());
     }
 }

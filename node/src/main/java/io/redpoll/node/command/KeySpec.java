@@ -21,13 +21,13 @@ sealed interface KeySpec {
 
     /// One key, right after a keyword.
     ///
-    /// @param searchStart the index of the argument at which the search for the keyword starts
-    record Behind(String keyword, int searchStart) implements KeySpec {}
+    /// @param searchStartIndex the index of the argument at which the search for the keyword starts
+    record Behind(String keyword, int searchStartIndex) implements KeySpec {}
 
     /// Keys are the first half of the arguments after a word.
     ///
-    /// @param searchStart index of the first argument that may be the word
-    record HalfAfter(String keyword, int searchStart) implements KeySpec {}
+    /// @param searchStartIndex index of the first argument that may be the word
+    record HalfAfter(String keyword, int searchStartIndex) implements KeySpec {}
 
     /// Keys are all arguments after a word. The word is searched from the end, as in MIGRATE.
     record Rest(String keyword) implements KeySpec {}

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// The running commands that hold a large temporary result, such as SUNION. On a replica they may fill the memory
 /// that the master's next write needs, so that write stops them and waits. Safe for any thread.
 final class LargeResults {
-    static final LargeResults OF_PROCESS = new LargeResults(MemoryCeiling.PROCESS, MonotonicClock.SYSTEM);
+    static final LargeResults PROCESS_WIDE = new LargeResults(MemoryCeiling.PROCESS, MonotonicClock.SYSTEM);
 
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -16,11 +16,11 @@ final class LargeResults {
     private static final long GROWTH_PAUSE_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// While a larger write fills its memory, new results could take more than the margin of the ceiling.
-    private static final long QUICK_WRITE_BYTES_MAX = 16 << 20;
+    private static final long SMALL_WRITE_BYTES_MAX = 16 << 20;
 
     private final MemoryCeiling ceiling;
     private final MonotonicClock clock;
-    private final AtomicInteger heldResults = new AtomicInteger();
+    private final AtomicInteger heldResultCount = new AtomicInteger();
     private volatile long growthPausedUntilNs;
 
     LargeResults(MemoryCeiling ceiling, MonotonicClock clock) {
@@ -29,30 +29,30 @@ final class LargeResults {
         this.growthPausedUntilNs = clock.nowNs();
     }
 
-    /// The caller must not wait for a slot lock until it calls [#end()].
-    void begin() {
-        heldResults.incrementAndGet();
+    /// The caller must not wait for a slot lock until it calls [#unregisterResult()].
+    void registerResult() {
+        heldResultCount.incrementAndGet();
     }
 
-    void end() {
-        heldResults.decrementAndGet();
+    void unregisterResult() {
+        heldResultCount.decrementAndGet();
     }
 
     boolean isAnyHeld() {
-        return heldResults.get() > 0;
+        return heldResultCount.get() > 0;
     }
 
-    boolean mayGrow() {
+    boolean mayResultsGrow() {
         return clock.nowNs() - growthPausedUntilNs >= 0;
     }
 
     /// Waits until no result is left, or until the process has room for the write and for their growth meanwhile.
     void awaitRoom(long bytes) {
-        while (heldResults.get() > 0 && ceiling.bytesUntilNearCeiling() < (1L + heldResults.get()) * bytes) {
+        while (heldResultCount.get() > 0 && ceiling.bytesUntilNearCeiling() < (1L + heldResultCount.get()) * bytes) {
             growthPausedUntilNs = clock.nowNs() + GROWTH_PAUSE_NS;
             clock.parkNs(this, POLL_INTERVAL_NS);
         }
-        if (bytes > QUICK_WRITE_BYTES_MAX && ceiling.bytesUntilNearCeiling() < 4 * bytes) {
+        if (bytes > SMALL_WRITE_BYTES_MAX && ceiling.bytesUntilNearCeiling() < 4 * bytes) {
             growthPausedUntilNs = clock.nowNs() + GROWTH_PAUSE_NS;
         }
     }

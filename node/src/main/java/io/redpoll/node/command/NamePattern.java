@@ -7,7 +7,7 @@ import io.redpoll.platform.bytes.Slice;
 /// worker thread if they are too many for an event loop. Use it only before the command changes anything.
 public final class NamePattern {
     /// About how many bytes are compared in one step of [Call#expectWork(long)].
-    private static final int BYTES_IN_A_STEP = 50;
+    private static final int BYTES_COMPARED_PER_STEP = 50;
 
     private final Call call;
     private final Slice pattern;
@@ -24,7 +24,7 @@ public final class NamePattern {
     public boolean matches(Slice name) {
         int result = Glob.matchAndCountBytes(pattern, name, ignoresCase, Glob.REPEATED_COMPARISONS_MAX);
         comparedBytes += Math.abs(result);
-        call.expectWork(comparedBytes / BYTES_IN_A_STEP);
+        call.expectWork(comparedBytes / BYTES_COMPARED_PER_STEP);
         return result > 0;
     }
 }

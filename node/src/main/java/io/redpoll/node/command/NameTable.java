@@ -14,13 +14,13 @@ import org.jspecify.annotations.Nullable;
 /// time: of each byte we compute whether it lies between `A` and `Z`, and set the bit that makes it lower case.
 final class NameTable<T> {
     /// The longest name that can be found.
-    static final int LENGTH_MAX = 24;
+    static final int NAME_LENGTH_MAX = 24;
 
     private static final int LONGS_PER_NAME = 4;
 
     private final @Nullable T[] values;
     private final long[] packedNames;
-    private final int mask;
+    private final int indexMask;
 
     /// @param nameOf the name by which a value is found. Error messages show the value itself
     @SuppressWarnings("unchecked") // the array never leaves this class
@@ -28,7 +28,7 @@ final class NameTable<T> {
         int size = Integer.highestOneBit(Math.max(4, entries.size()) * 4);
         values = (@Nullable T[]) new Object[size];
         packedNames = new long[size * LONGS_PER_NAME];
-        mask = size - 1;
+        indexMask = size - 1;
         for (var value : entries) {
             add(Slice.of(nameOf.apply(value)), value);
         }
@@ -36,18 +36,18 @@ final class NameTable<T> {
 
     private void add(Slice name, T value) {
         int length = name.length();
-        if (length == 0 || length > LENGTH_MAX) {
-            throw new IllegalArgumentException(value + ": a name has 1 to " + LENGTH_MAX + " bytes");
+        if (length == 0 || length > NAME_LENGTH_MAX) {
+            throw new IllegalArgumentException(value + ": a name has 1 to " + NAME_LENGTH_MAX + " bytes");
         }
         long first = firstEightBytes(name.address(), length);
         long middle = middleEightBytes(name.address(), length);
         long last = lastEightBytes(name.address(), length);
-        int at = homeIndex(first, last, length);
+        int at = firstProbeIndex(first, last, length);
         while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
                 throw new IllegalArgumentException(value + " is declared twice");
             }
-            at = (at + 1) & mask;
+            at = (at + 1) & indexMask;
         }
         values[at] = value;
         packedNames[at * LONGS_PER_NAME] = first;
@@ -59,18 +59,18 @@ final class NameTable<T> {
     @Nullable
     T find(Slice name) {
         int length = name.length();
-        if (length == 0 || length > LENGTH_MAX) {
+        if (length == 0 || length > NAME_LENGTH_MAX) {
             return null;
         }
         long first = firstEightBytes(name.address(), length);
         long middle = middleEightBytes(name.address(), length);
         long last = lastEightBytes(name.address(), length);
-        int at = homeIndex(first, last, length);
+        int at = firstProbeIndex(first, last, length);
         while (values[at] != null) {
             if (matches(at, first, middle, last, length)) {
                 return values[at];
             }
-            at = (at + 1) & mask;
+            at = (at + 1) & indexMask;
         }
         return null;
     }
@@ -83,9 +83,9 @@ final class NameTable<T> {
                 && packedNames[word + 3] == length;
     }
 
-    private int homeIndex(long first, long last, int length) {
+    private int firstProbeIndex(long first, long last, int length) {
         long mixed = (first ^ Long.rotateLeft(last, 29) ^ length) * 0x9e37_79b9_7f4a_7c15L;
-        return (int) (mixed >>> 40) & mask;
+        return (int) (mixed >>> 40) & indexMask;
     }
 
     private static long firstEightBytes(long address, int length) {

@@ -33,26 +33,26 @@ public final class PendingOutcome implements Waiting {
             long dataBytes,
             Supplier<CompletableFuture<@Nullable String>> task,
             Consumer<RespWriter> writeSuccessReply) {
-        var work = BackgroundWork.begin(dataBytes + call.requireArgumentsFitHeap(1));
+        var work = BackgroundWork.admit(dataBytes + call.requireArgumentsFitHeap(1));
         CompletableFuture<@Nullable String> outcome;
         try {
             outcome = task.get();
         } catch (RuntimeException e) {
-            work.end();
+            work.release();
             throw e;
         }
         var session = call.session();
         var reason = outcome.exceptionally(failure -> "the sentinels do not answer: " + ErrorText.of(failure));
         if (session.isOffloaded()) {
-            var _ = reason.thenRun(work::end);
-            write(session.reply(), awaitOnWorker(reason), writeSuccessReply);
+            var _ = reason.thenRun(work::release);
+            writeOutcomeReply(session.reply(), awaitOnWorker(reason), writeSuccessReply);
             return;
         }
         var waiting = new PendingOutcome();
         session.beginWait(waiting);
-        var ignored = reason.thenAccept(refusal -> work.endWithReply(session.connection(), () -> {
+        var ignored = reason.thenAccept(refusal -> work.releaseOnReply(session.connection(), () -> {
             if (!waiting.isCancelled) {
-                session.replyAndWake(reply -> write(reply, refusal, writeSuccessReply));
+                session.replyAndWake(reply -> writeOutcomeReply(reply, refusal, writeSuccessReply));
             }
         }));
     }
@@ -69,7 +69,8 @@ public final class PendingOutcome implements Waiting {
         }
     }
 
-    private static void write(RespWriter reply, @Nullable String reason, Consumer<RespWriter> writeSuccessReply) {
+    private static void writeOutcomeReply(
+            RespWriter reply, @Nullable String reason, Consumer<RespWriter> writeSuccessReply) {
         if (reason == null) {
             writeSuccessReply.accept(reply);
         } else {

@@ -18,7 +18,7 @@ public interface ScriptCalls {
 
         /// Whether it may write although memory is short.
         public boolean allowsOom() {
-            return flags.isDeclared() && flags.allowOom();
+            return flags.hasDeclaration() && flags.allowOom();
         }
     }
 

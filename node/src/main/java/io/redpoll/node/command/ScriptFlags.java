@@ -7,10 +7,10 @@ import java.util.List;
 
 /// The flags that a script or a function declares (Redis's documentation of scripts, "Script flags").
 ///
-/// @param isDeclared whether flags are declared at all. A script that does not begin with `#!lua` behaves as it did
-///     before Redis 7
+/// @param hasDeclaration whether flags are declared at all. A script that does not begin with `#!lua` behaves as it
+///     did before Redis 7
 public record ScriptFlags(
-        boolean isDeclared,
+        boolean hasDeclaration,
         boolean noWrites,
         boolean allowOom,
         boolean allowStale,
@@ -23,19 +23,23 @@ public record ScriptFlags(
     /// The flags of a script without a first line `#!lua`.
     public static final ScriptFlags UNDECLARED = new ScriptFlags(false, false, true, true, false, true);
     /// The flags of a script or function that has a declaration without flags.
-    public static final ScriptFlags NONE = new ScriptFlags(true, false, false, false, false, false);
+    public static final ScriptFlags DECLARED_EMPTY = new ScriptFlags(true, false, false, false, false, false);
 
     /// Returns a copy with one more flag, given by its name, such as `no-writes`.
     ///
     /// @throws IllegalArgumentException if there is no such flag
     public ScriptFlags withFlag(String flagName) {
         return switch (flagName) {
-            case "no-writes" -> new ScriptFlags(isDeclared, true, allowOom, allowStale, noCluster, allowCrossSlotKeys);
-            case "allow-oom" -> new ScriptFlags(isDeclared, noWrites, true, allowStale, noCluster, allowCrossSlotKeys);
-            case "allow-stale" -> new ScriptFlags(isDeclared, noWrites, allowOom, true, noCluster, allowCrossSlotKeys);
-            case "no-cluster" -> new ScriptFlags(isDeclared, noWrites, allowOom, allowStale, true, allowCrossSlotKeys);
+            case "no-writes" ->
+                new ScriptFlags(hasDeclaration, true, allowOom, allowStale, noCluster, allowCrossSlotKeys);
+            case "allow-oom" ->
+                new ScriptFlags(hasDeclaration, noWrites, true, allowStale, noCluster, allowCrossSlotKeys);
+            case "allow-stale" ->
+                new ScriptFlags(hasDeclaration, noWrites, allowOom, true, noCluster, allowCrossSlotKeys);
+            case "no-cluster" ->
+                new ScriptFlags(hasDeclaration, noWrites, allowOom, allowStale, true, allowCrossSlotKeys);
             case "allow-cross-slot-keys" ->
-                new ScriptFlags(isDeclared, noWrites, allowOom, allowStale, noCluster, true);
+                new ScriptFlags(hasDeclaration, noWrites, allowOom, allowStale, noCluster, true);
             default -> throw new IllegalArgumentException(flagName);
         };
     }
@@ -72,7 +76,7 @@ public record ScriptFlags(
         if (!Ascii.toLowerCase(words[0]).equals("lua")) {
             throw CommandException.error("Unexpected engine in script shebang: #!" + words[0]);
         }
-        var flags = NONE;
+        var flags = DECLARED_EMPTY;
         for (int i = 1; i < words.length; i++) {
             if (!words[i].startsWith("flags=")) {
                 throw CommandException.error("Unknown lua shebang option: " + words[i]);

@@ -10,18 +10,18 @@ import java.util.concurrent.atomic.AtomicLong;
 /// sent something, so it would take minutes if thousands of them sent CLIENT LIST. Calls above the limit wait for a
 /// later turn, and other commands run meanwhile. One for each event loop; safe for any thread.
 public final class TurnLimit {
-    private static final long TURN_NS_MAX = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long NS_PER_LOOP_ITERATION_MAX = TimeUnit.MILLISECONDS.toNanos(50);
 
     /// Shorter calls take about a second together, even if 10,000 clients send them.
-    private static final long UNCOUNTED_NS_MAX = TimeUnit.MICROSECONDS.toNanos(100);
+    private static final long IGNORED_CALL_NS_MAX = TimeUnit.MICROSECONDS.toNanos(100);
 
     /// Commands on data leave the event loop if they are slow, unless their work is underestimated.
-    private static final long UNCOUNTED_DATA_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
+    private static final long IGNORED_DATA_CALL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(5);
 
-    private static final long RETRY_MS = 1;
+    private static final long RETRY_DELAY_MS = 1;
 
     /// The time of each command since its calls last had to wait.
-    private final Map<Command, AtomicLong> usedNs = new ConcurrentHashMap<>();
+    private final Map<Command, AtomicLong> usedNsByCommand = new ConcurrentHashMap<>();
 
     /// Saves most calls the lookup.
     private volatile boolean isAnyOverLimit;
@@ -30,26 +30,31 @@ public final class TurnLimit {
     ///
     /// @return whether the session waits; it then continues with the same request
     public boolean deferIfOverLimit(Session session, Command command) {
-        var used = isAnyOverLimit ? usedNs.get(command) : null;
-        if (used == null || used.get() <= TURN_NS_MAX || !session.connection().sharesThread()) {
+        var used = isAnyOverLimit ? usedNsByCommand.get(command) : null;
+        if (used == null
+                || used.get() <= NS_PER_LOOP_ITERATION_MAX
+                || !session.connection().sharesThread()) {
             return false;
         }
         session.beginWait(() -> {});
         Runnable retry = () -> {
-            usedNs.remove(command, used); // only the first session of a turn starts a new count
+            usedNsByCommand.remove(command, used); // only the first session of a turn starts a new count
             updateIsAnyOverLimit();
             session.wake();
         };
-        session.connection().schedule(retry, RETRY_MS);
+        session.connection().schedule(retry, RETRY_DELAY_MS);
         return true;
     }
 
     /// Counts a call that has ended or was refused.
     public void recordElapsedTime(Session session, Command command, long elapsedNs) {
-        if (elapsedNs > UNCOUNTED_NS_MAX
-                && (elapsedNs > UNCOUNTED_DATA_NS_MAX || mayBlockLoop(command))
+        if (elapsedNs > IGNORED_CALL_NS_MAX
+                && (elapsedNs > IGNORED_DATA_CALL_NS_MAX || mayBlockLoop(command))
                 && session.connection().sharesThread()
-                && usedNs.computeIfAbsent(command, _ -> new AtomicLong()).addAndGet(elapsedNs) > TURN_NS_MAX) {
+                && usedNsByCommand
+                                .computeIfAbsent(command, _ -> new AtomicLong())
+                                .addAndGet(elapsedNs)
+                        > NS_PER_LOOP_ITERATION_MAX) {
             updateIsAnyOverLimit();
         }
     }
@@ -62,6 +67,6 @@ public final class TurnLimit {
     }
 
     private synchronized void updateIsAnyOverLimit() {
-        isAnyOverLimit = usedNs.values().stream().anyMatch(used -> used.get() > TURN_NS_MAX);
+        isAnyOverLimit = usedNsByCommand.values().stream().anyMatch(used -> used.get() > NS_PER_LOOP_ITERATION_MAX);
     }
 }

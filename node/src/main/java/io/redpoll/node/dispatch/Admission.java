@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 public final class Admission {
     /// While one of these restrictions is set, only replay changes data: keys do not expire, and blocked clients are
     /// not served.
-    static final int CHANGES_STOPPED_MASK =
+    static final int WRITES_STOPPED_MASK =
             ServingState.REPLICA | ServingState.LOADING | ServingState.ANY_WRITE_PAUSE | ServingState.DISK_FULL;
 
     private Admission() {}
@@ -73,9 +73,9 @@ public final class Admission {
 
     private static @Nullable CommandException checkRestrictions(Command command, Session session, ServingState state) {
         if (state.is(ServingState.SCRIPT_BUSY) && !command.has(Flag.ALLOW_BUSY) && !session.isOffloaded()) {
-            return CommandException.BUSY;
+            return CommandException.BUSY_SCRIPT;
         }
-        boolean writes = command.isWrite || isExecOfWrites(command, session);
+        boolean writes = command.isWrite || isExecWithQueuedWrites(command, session);
         // As in Redis, PING fails as well, so that health checks notice.
         if (writes || command.name.equals("ping")) {
             var refused = checkWriteRestrictions(state.restrictions(), writes);
@@ -104,11 +104,13 @@ public final class Admission {
             return null; // a load or the link to the master may wait for the script that this command kills
         }
         var transaction = command.name.equals("exec") ? session.transaction() : null;
-        boolean needsFreshData = !command.has(Flag.STALE) || (transaction != null && transaction.needsFreshData());
+        boolean needsFreshData =
+                !command.has(Flag.STALE) || (transaction != null && transaction.isDeniedOnStaleReplica());
         if (state.is(ServingState.STALE) && needsFreshData) {
             return CommandException.MASTER_DOWN;
         }
-        boolean needsLoadedData = !command.has(Flag.LOADING) || (transaction != null && transaction.needsLoadedData());
+        boolean needsLoadedData =
+                !command.has(Flag.LOADING) || (transaction != null && transaction.isDeniedWhileLoading());
         if (state.is(ServingState.LOADING) && needsLoadedData) {
             return CommandException.LOADING;
         }
@@ -196,7 +198,7 @@ public final class Admission {
                 && (!mayQueue || command.name.equals("exec"))) {
             return true;
         }
-        return (!mayQueue && command.mayWrite(call)) || isExecOfWrites(command, session);
+        return (!mayQueue && command.mayWrite(call)) || isExecWithQueuedWrites(command, session);
     }
 
     /// In strict mode, a master that is about to hand over delays reads, too.
@@ -205,7 +207,7 @@ public final class Admission {
         return (restrictions & (handOver | ServingState.REPLICA)) == handOver;
     }
 
-    private static boolean isExecOfWrites(Command command, Session session) {
+    private static boolean isExecWithQueuedWrites(Command command, Session session) {
         var transaction = session.transaction();
         return transaction != null && transaction.hasWrites() && command.name.equals("exec");
     }
@@ -215,11 +217,11 @@ public final class Admission {
     /// @param hasRoom whether there is memory for writes
     static @Nullable CommandException checkScript(Bounds bounds, ServingState state, boolean hasRoom) {
         var flags = bounds.flags();
-        if (!flags.isDeclared()) {
+        if (!flags.hasDeclaration()) {
             return null;
         }
         if (flags.noCluster() && state.isClusterEnabled()) {
-            return CommandException.SCRIPT_NOT_ON_CLUSTER;
+            return CommandException.NO_CLUSTER_SCRIPT_IN_CLUSTER;
         }
         int restrictions = state.restrictions();
         if ((restrictions & ServingState.STALE) != 0 && !flags.allowStale()) {
@@ -229,7 +231,7 @@ public final class Admission {
             return null;
         }
         if (bounds.isReadOnlyCommand()) {
-            return CommandException.SCRIPT_WITH_WRITE_FLAG;
+            return CommandException.WRITE_SCRIPT_IN_RO_COMMAND;
         }
         if ((restrictions & ServingState.REPLICA) != 0) {
             return CommandException.SCRIPT_WRITES_ON_REPLICA;
@@ -238,7 +240,7 @@ public final class Admission {
         if (refused != null) {
             return refused;
         }
-        return hasRoom || flags.allowOom() ? null : CommandException.SCRIPT_DENIED_MEMORY;
+        return hasRoom || flags.allowOom() ? null : CommandException.SCRIPT_LACKS_ALLOW_OOM;
     }
 
     /// The rules for a command that a script calls.

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class BlockedClientWaker {
     /// Above this size of the replies on their way to event loops, another one needs room among the clients'
     /// buffers.
-    private static final long UNDELIVERED_BYTES_MAX = 8 << 20;
+    private static final long UNDELIVERED_REPLY_BYTES_MAX = 8 << 20;
 
     /// Any number of clients can read the same entries of a stream. After this time for their replies, the other
     /// clients of streams are served in a later turn of the event loop.
@@ -50,13 +50,13 @@ final class BlockedClientWaker {
     private static final int STREAM_REPLY_DECAY_FACTOR = 10;
 
     /// More than for other commands, because a client that is served later may lose its element to a third one.
-    private static final long STEPS_ON_LOOP_MAX = 10 * Call.STEPS_ON_LOOP_MAX;
+    private static final long EVENT_LOOP_WORK_MAX = 10 * Call.EVENT_LOOP_WORK_MAX;
 
     /// After this time, a worker thread serves the remaining clients.
-    static final long ON_LOOP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
+    static final long EVENT_LOOP_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
     /// This many are served first in any case, so that a pause of the process seldom changes who gets an element.
-    static final int ON_LOOP_CLIENTS_MIN = 16;
+    static final int CLIENTS_BEFORE_OFFLOAD_MIN = 16;
 
     private final KeyWaits waits;
     private final Offloader offloader;
@@ -75,22 +75,22 @@ final class BlockedClientWaker {
     private final RespReader reader = new RespReader(RespLimits.INTERNAL);
     private final Requests requests = new Requests();
     private final RespWriter keyBytes = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final Slice key = new Slice();
+    private final Slice selectedKey = new Slice();
     private boolean hasFoundData;
 
     /// Whether the command of a blocked client is running.
-    private boolean isServing;
+    private boolean isRunningBlockedCommand;
 
     /// The time that recent replies from streams took.
-    private long streamReplyNs;
+    private long recentStreamRepliesNs;
 
-    /// When this thread last turned to other work; only valid if [#streamReplyNs] is positive.
+    /// When this thread last turned to other work; only valid if [#recentStreamRepliesNs] is positive.
     private long timerPausedAtNs;
 
     /// Whether the held locks were taken while clients could write.
     private boolean mayWrite;
 
-    private boolean mayDefer = true;
+    private boolean mayDeferRetries = true;
 
     /// When [#serveReadyKeys(long)] began, and how many clients it has tried since.
     private long roundStartedAtNs;
@@ -142,17 +142,17 @@ final class BlockedClientWaker {
     private void serveClients(KeyWaits.Queue queue, long nowMs) {
         selectKey(queue);
         for (var entry = waits.firstEntry(queue); entry != null; entry = waits.nextEntry(entry)) {
-            if (entry.wait.awaitedKeys().valueType() == Type.STREAM && streamReplyNs > STREAM_REPLY_NS_MAX) {
-                waits.retrySoon(queue);
+            if (entry.wait.awaitedKeys().valueType() == Type.STREAM && recentStreamRepliesNs > STREAM_REPLY_NS_MAX) {
+                waits.scheduleDelayedRetry(queue);
                 return;
             }
-            if (++triedClientCount > ON_LOOP_CLIENTS_MIN
+            if (++triedClientCount > CLIENTS_BEFORE_OFFLOAD_MIN
                     && !heldSlots.waitsWithoutTimeout()
-                    && System.nanoTime() - roundStartedAtNs > ON_LOOP_NS_MAX) {
+                    && System.nanoTime() - roundStartedAtNs > EVENT_LOOP_NS_MAX) {
                 offloader.serveBlockedClients(queue);
                 return;
             }
-            boolean isDeferred = mayDefer && entry.wait.tryDeferRetry(queue);
+            boolean isDeferred = mayDeferRetries && entry.wait.tryDeferRetry(queue);
             if (!isDeferred && !serveClient(entry.wait, queue, nowMs)) {
                 return;
             }
@@ -160,21 +160,21 @@ final class BlockedClientWaker {
     }
 
     private void resumeStreamReplyTimer() {
-        if (streamReplyNs > 0) {
-            streamReplyNs =
-                    Math.max(0, streamReplyNs - STREAM_REPLY_DECAY_FACTOR * (System.nanoTime() - timerPausedAtNs));
+        if (recentStreamRepliesNs > 0) {
+            recentStreamRepliesNs = Math.max(
+                    0, recentStreamRepliesNs - STREAM_REPLY_DECAY_FACTOR * (System.nanoTime() - timerPausedAtNs));
         }
     }
 
     private void pauseStreamReplyTimer() {
-        if (streamReplyNs > 0) {
+        if (recentStreamRepliesNs > 0) {
             timerPausedAtNs = System.nanoTime();
         }
     }
 
     /// Serves one client from a key that it has [deferred][KeyWait#tryDeferRetry]. On entry, this thread holds no
     /// locks.
-    void serveDeferred(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
+    void serveDeferredClient(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
         selectKey(queue);
         resumeStreamReplyTimer();
         serveClient(wait, queue, nowMs);
@@ -184,16 +184,16 @@ final class BlockedClientWaker {
     private void selectKey(KeyWaits.Queue queue) {
         keyBytes.truncate(0);
         keyBytes.rawBytes(queue.key);
-        key.point(keyBytes.address(), keyBytes.size());
+        selectedKey.point(keyBytes.address(), keyBytes.size());
     }
 
     /// @return false if no further client of the queue can be served now
     private boolean serveClient(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
-        if (!heldSlots.holds(key.slot()) && !tryRelockFor(wait, queue)) {
+        if (!heldSlots.holds(selectedKey.slot()) && !tryRelockFor(wait, queue)) {
             return false;
         }
         int type = selectedKeyType(queue.db, nowMs);
-        boolean failsWithoutKey = wait.awaitedKeys().failsWithoutKey();
+        boolean failsWithoutKey = wait.awaitedKeys().failsOnKeyDeletion();
         if ((failsWithoutKey || type == wait.awaitedKeys().valueType()) && !holdsAllLocksFor(wait)) {
             if (!tryRelockFor(wait, queue)) {
                 return false;
@@ -203,7 +203,7 @@ final class BlockedClientWaker {
         if (wait.command().isWrite && !mayWrite) {
             return true; // it is served when writes are no longer stopped
         }
-        if (state.slotMap().stateOf(key.slot()) == SlotState.MOVED_AWAY) {
+        if (state.slotMap().stateOf(selectedKey.slot()) == SlotState.MOVED_AWAY) {
             return false; // the key is an old copy, and its clients are about to be redirected
         }
         if (type != wait.awaitedKeys().valueType()) {
@@ -227,29 +227,29 @@ final class BlockedClientWaker {
 
     /// For the thread that serves slow clients: if it [deferred][KeyWait#tryDeferRetry] one, the event loop would
     /// hand it back.
-    void disableDeferring() {
-        mayDefer = false;
+    void disableDeferredRetries() {
+        mayDeferRetries = false;
     }
 
-    /// See [DispatchControl#stepsOnLoopMax()].
-    long stepsOnLoopMax() {
-        return isServing ? STEPS_ON_LOOP_MAX : Call.STEPS_ON_LOOP_MAX;
+    /// See [DispatchControl#eventLoopWorkMax()].
+    long eventLoopWorkMax() {
+        return isRunningBlockedCommand ? EVENT_LOOP_WORK_MAX : Call.EVENT_LOOP_WORK_MAX;
     }
 
     /// Whether a blocked client's command is running on an event loop, and can start again on a worker thread.
     boolean canMoveToWorker() {
-        return isServing && !heldSlots.waitsWithoutTimeout() && access.changeCount() == 0;
+        return isRunningBlockedCommand && !heldSlots.waitsWithoutTimeout() && access.changeCount() == 0;
     }
 
     private int selectedKeyType(int db, long nowMs) {
         access.beginCommand(db, nowMs);
         access.setReadCommand(false);
-        access.setReadsRemoveExpiredKeys((state.restrictions() & Admission.CHANGES_STOPPED_MASK) == 0);
-        return access.keys().type(key);
+        access.setReadsRemoveExpiredKeys((state.restrictions() & Admission.WRITES_STOPPED_MASK) == 0);
+        return access.keys().type(selectedKey);
     }
 
     private boolean holdsAllLocksFor(KeyWait wait) {
-        boolean all = heldSlots.holds(key.slot());
+        boolean all = heldSlots.holds(selectedKey.slot());
         for (int slot : wait.otherSlots()) {
             all &= heldSlots.holds(slot);
         }
@@ -261,67 +261,67 @@ final class BlockedClientWaker {
     /// @return false, with no lock held, if the clients of this key cannot be served now: they are served when the
     ///     slow command that holds a lock ends, or soon if another command holds it
     private boolean tryRelockFor(KeyWait wait, KeyWaits.Queue queue) {
-        heldSlots.begin();
-        heldSlots.add(key.slot());
+        heldSlots.beginSlotSet();
+        heldSlots.add(selectedKey.slot());
         for (int slot : wait.otherSlots()) {
             heldSlots.add(slot);
         }
-        if (!heldSlots.tryLockAddedUnlessSlow()) {
-            longCommands.runAfterNextEnd(waits.postpone(queue));
-            if (!heldSlots.isAwaitingSlowCommand()) {
-                waits.retrySoon(queue);
+        if (!heldSlots.tryLockUnlessSlowCommandHolds()) {
+            longCommands.runAfterNextCommandEnds(waits.postponeRetry(queue));
+            if (!heldSlots.isBlockedBySlowCommand()) {
+                waits.scheduleDelayedRetry(queue);
             }
             return false;
         }
-        mayWrite = !state.is(Admission.CHANGES_STOPPED_MASK) && !state.slotMap().isFrozen(key.slot());
+        mayWrite = !state.is(Admission.WRITES_STOPPED_MASK) && !state.slotMap().isFrozen(selectedKey.slot());
         return true;
     }
 
     private void claimAndRun(KeyWait wait, KeyWaits.Queue queue, long nowMs) {
-        var request = wait.claim(queue);
+        var request = wait.claimForCurrentThread(queue);
         if (request == null) {
             return;
         }
         long beganNs = System.nanoTime();
         invalidator.holdMessagesFor(wait.session());
         try {
-            run(wait, request, beganNs, nowMs);
+            runBlockedCommand(wait, request, beganNs, nowMs);
         } catch (CommandException e) {
             failClient(wait, e);
         } finally {
-            isServing = false;
+            isRunningBlockedCommand = false;
             if (wait.releaseClaim(request) && wait.awaitedKeys().valueType() == Type.STREAM) {
-                streamReplyNs += System.nanoTime() - beganNs;
+                recentStreamRepliesNs += System.nanoTime() - beganNs;
             }
             session.reply().clear();
             invalidator.releaseHeldMessages();
         }
     }
 
-    private void run(KeyWait wait, ByteBuf request, long beganNs, long nowMs) {
+    private void runBlockedCommand(KeyWait wait, ByteBuf request, long beganNs, long nowMs) {
         requests.clear();
         reader.read(request.memoryAddress(), request.memoryAddress() + request.writerIndex(), requests, 1);
-        session.reply().setProtocol(wait.protocol());
+        session.reply().setProtocol(wait.respVersion());
         session.copyContextFrom(wait.session());
         session.selectDb(wait.db());
-        session.replyDependencies().noteWrittenPosition(0);
+        session.replyDependencies().noteLastWritePosition(0);
         session.delegation().chargeRepliesTo(wait.session());
-        call.begin(session, wait.command(), requests, 0);
+        call.resetForRequest(session, wait.command(), requests, 0);
         var forbidden = Admission.checkPermissions(call, Authorization.Context.TOPLEVEL);
         if (forbidden != null) {
             throw forbidden;
         }
         hasFoundData = false;
-        isServing = true;
+        isRunningBlockedCommand = true;
         execution.run(call, waiting -> retryOnSelectedKey(wait, waiting), commonSlotOf(wait), 0, 0, nowMs);
         if (hasFoundData) {
             if (wait.command().isRead && wait.session().tracksReadKeys()) {
                 invalidator.trackReadKeys(call, wait.session()); // the change that serves it has ended the tracking
             }
-            timer.recordServedLatency(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
+            timer.recordDeferredCallLatency(wait.command(), call, wait.session(), System.nanoTime() - beganNs);
             wait.completeWithReply(
                     session.reply().takeBuffer(),
-                    session.replyDependencies().writtenPosition(),
+                    session.replyDependencies().lastWritePosition(),
                     state.masterGeneration());
         } else {
             wait.onRetryFoundNothing();
@@ -332,19 +332,19 @@ final class BlockedClientWaker {
     /// if it has not moved.
     private @Nullable CommandException redirectForMovedKey(KeyWait wait) {
         var slots = state.slotMap();
-        return slots.stateOf(key.slot()).isMovingKeyByKey() && !keysInTransit.isInDoubt(wait.db(), key)
-                ? Route.checkMovingKeys(key.slot(), wait.command(), wait.session(), state, slots, 0, 1)
+        return slots.stateOf(selectedKey.slot()).isMovingKeyByKey() && !keysInTransit.isInDoubt(wait.db(), selectedKey)
+                ? Route.checkMovingKeys(selectedKey.slot(), wait.command(), wait.session(), state, slots, 0, 1)
                 : null;
     }
 
     private void retryOnSelectedKey(KeyWait wait, Call waiting) {
         // One change may serve thousands of clients. Their limits apply only when the replies reach their event loops.
         waiting.memory().requireRoom(0);
-        if (waits.undeliveredBytes.get() > UNDELIVERED_BYTES_MAX) {
+        if (waits.undeliveredReplyBytes.get() > UNDELIVERED_REPLY_BYTES_MAX) {
             session.requireOffHeapRoom(0);
         }
         int at = wait.awaitedKeys().firstKeyIndex();
-        while (!waiting.at(at).sameAs(key)) {
+        while (!waiting.at(at).sameAs(selectedKey)) {
             at++;
         }
         hasFoundData = wait.awaitedKeys().retry().tryServe(waiting, waiting.at(at));
@@ -356,7 +356,7 @@ final class BlockedClientWaker {
     }
 
     private int commonSlotOf(KeyWait wait) {
-        int slot = key.slot();
+        int slot = selectedKey.slot();
         for (int other : wait.otherSlots()) {
             slot = other == slot ? slot : Frame.NO_SLOT;
         }

@@ -27,33 +27,33 @@ final class CommandJournaller {
 
     /// The size limit for the journal record of one transaction or script. The record has to fit into one buffer, and
     /// replicas and files need memory for all of it.
-    private static final long GROUP_BYTES_MAX = 512L << 20;
+    private static final long TRANSACTION_BYTES_MAX = 512L << 20;
 
     /// A buffer that has just grown, its transaction, and the journal.
     private static final int COPIES_PER_RECORD = 6;
 
-    private static final int PROMISE_STEP_BYTES = 1 << 20;
+    private static final int RESERVATION_INCREMENT_BYTES = 1 << 20;
 
     private final Journal journal;
-    private final long groupBytesMax;
+    private final long transactionBytesMax;
     private final RespWriter commandBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final RespWriter groupBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final MemoryReservation groupReservation = new MemoryReservation(MemoryCeiling.PROCESS);
-    private long promisedBytes;
-    private boolean isGrouping;
-    private int groupDb;
+    private final RespWriter transactionBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
+    private final MemoryReservation transactionReservation = new MemoryReservation(MemoryCeiling.PROCESS);
+    private long bytesReservedForCopy;
+    private boolean isInTransaction;
+    private int transactionDb;
     private int selectedDb;
-    private int groupSlot;
+    private int transactionSlot;
     private int groupCount;
 
     CommandJournaller(Journal journal) {
-        this(journal, GROUP_BYTES_MAX);
+        this(journal, TRANSACTION_BYTES_MAX);
     }
 
-    /// @param groupBytesMax the size limit for the record of one transaction or script
-    CommandJournaller(Journal journal, long groupBytesMax) {
+    /// @param transactionBytesMax the size limit for the record of one transaction or script
+    CommandJournaller(Journal journal, long transactionBytesMax) {
         this.journal = journal;
-        this.groupBytesMax = groupBytesMax;
+        this.transactionBytesMax = transactionBytesMax;
     }
 
     /// Records a call that changed something.
@@ -64,12 +64,12 @@ final class CommandJournaller {
         if (call.skipsJournal() || !journal.isRecording()) {
             return 0;
         }
-        if (call.recordedCommandCount() > 0) {
+        if (call.journalledCommandCount() > 0) {
             var record = call.journalRecord();
             // A Redis master sends commands whose records can be far longer. If the replica has no room for the copies,
             // it asks for a full resynchronization.
-            boolean fits = !call.cannotBeRefused() || call.data().tryMakeRoomForMasterData(2L * record.size());
-            return fits ? appendAndClear(db, slot, call.recordedCommandCount(), record) : 0;
+            boolean fits = !call.cannotBeRefused() || call.dataAccess().tryMakeRoomForMasterData(2L * record.size());
+            return fits ? appendAndClear(db, slot, call.journalledCommandCount(), record) : 0;
         }
         return address == 0 || call.command().isRenamed()
                 ? recordArguments(call, db, slot)
@@ -101,13 +101,14 @@ final class CommandJournaller {
             return 0;
         }
         if (keys.count() == 0) {
-            call.dropIncompleteCommand();
+            call.dropIncompleteJournalCommand();
             return recordCall(call, db, slot, 0, 0);
         }
         var copy = new RespWriter(ByteBufAllocator.DEFAULT);
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             copy.setGrowthCheck(bytes -> {
-                if (groupBuffer.size() + bytes > groupBytesMax || !room.tryReserveNextStep(COPIES_PER_RECORD * bytes)) {
+                if (transactionBuffer.size() + bytes > transactionBytesMax
+                        || !room.tryReserveNextStep(COPIES_PER_RECORD * bytes)) {
                     throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
             });
@@ -117,7 +118,7 @@ final class CommandJournaller {
                     copy.array(2);
                     copy.bulk(JournalKeywords.DEL);
                     copy.bulk(key);
-                    call.data().keys().exportKey(key, new KeyCommandWriter(copy));
+                    call.dataAccess().keys().exportKey(key, new KeyCommandWriter(copy));
                 }
             }
             return append(db, slot, 2, copy.address(), copy.size());
@@ -126,7 +127,7 @@ final class CommandJournaller {
                     Level.SEVERE,
                     "Command {0} has failed half-way, and its keys are too large to be copied to the journal. Replicas and the append-only file may have other values for them, until a full resynchronization and BGREWRITEAOF",
                     call.command());
-            return failure == CommandException.INTERNAL ? 0 : recordArguments(call, db, slot);
+            return failure == CommandException.INTERNAL_ERROR ? 0 : recordArguments(call, db, slot);
         } finally {
             copy.release();
         }
@@ -175,8 +176,8 @@ final class CommandJournaller {
 
     /// Frees the source before a group with a SELECT is copied, so that at most two copies exist at a time.
     private long appendAndClear(int db, int slot, int commandCount, RespWriter source) {
-        if (!isGrouping && db > Frame.DB_MAX) {
-            return appendAsGroup(() -> appendAndClear(db, slot, commandCount, source));
+        if (!isInTransaction && db > Frame.DB_MAX) {
+            return appendAsTransaction(() -> appendAndClear(db, slot, commandCount, source));
         }
         long position = append(db, slot, commandCount, source.address(), source.size());
         source.clear();
@@ -184,58 +185,58 @@ final class CommandJournaller {
     }
 
     private long append(int db, int slot, int commandCount, long address, int length) {
-        if (!isGrouping && db > Frame.DB_MAX) {
-            return appendAsGroup(() -> append(db, slot, commandCount, address, length));
+        if (!isInTransaction && db > Frame.DB_MAX) {
+            return appendAsTransaction(() -> append(db, slot, commandCount, address, length));
         }
-        if (!isGrouping) {
+        if (!isInTransaction) {
             return journal.append(db, slot, commandCount > 1 ? Frame.FLAG_TRANSACTION : 0, address, length);
         }
-        if (groupCount > 0 && groupBuffer.size() + (long) length > 3 * groupBytesMax) {
+        if (groupCount > 0 && transactionBuffer.size() + (long) length > 3 * transactionBytesMax) {
             // The command has journalled far more than its arguments. One buffer may not hold both parts.
-            endGroup();
-            beginGroup();
+            endTransaction();
+            beginTransaction();
         }
         if (groupCount == 0) {
-            groupDb = db > Frame.DB_MAX ? 0 : db;
-            selectedDb = groupDb;
-            groupSlot = slot;
-        } else if (groupSlot != slot) {
-            groupSlot = NO_SLOT;
+            transactionDb = db > Frame.DB_MAX ? 0 : db;
+            selectedDb = transactionDb;
+            transactionSlot = slot;
+        } else if (transactionSlot != slot) {
+            transactionSlot = NO_SLOT;
         }
         appendSelectIfNeeded(db);
-        groupBuffer.raw(address, length);
-        if (groupBuffer.size() - promisedBytes >= PROMISE_STEP_BYTES) {
-            promiseMemory(groupBuffer.size());
+        transactionBuffer.raw(address, length);
+        if (transactionBuffer.size() - bytesReservedForCopy >= RESERVATION_INCREMENT_BYTES) {
+            reserveMemoryForCopy(transactionBuffer.size());
         }
         groupCount += commandCount;
         return 0;
     }
 
     /// Discards the group after a failure, because later records would be lost in it.
-    private long appendAsGroup(Runnable appending) {
-        beginGroup();
+    private long appendAsTransaction(Runnable appending) {
+        beginTransaction();
         try {
             appending.run();
-            return endGroup();
+            return endTransaction();
         } finally {
-            isGrouping = false;
-            groupBuffer.clear();
+            isInTransaction = false;
+            transactionBuffer.clear();
         }
     }
 
     /// Keeps room for the journal's copy of the group, which later commands or other clients could take otherwise.
-    private void promiseMemory(long totalBytes) {
-        if (totalBytes != promisedBytes) {
-            MemoryCeiling.PROCESS.addPromisedBytes(totalBytes - promisedBytes);
-            promisedBytes = totalBytes;
+    private void reserveMemoryForCopy(long totalBytes) {
+        if (totalBytes != bytesReservedForCopy) {
+            MemoryCeiling.PROCESS.addPromisedBytes(totalBytes - bytesReservedForCopy);
+            bytesReservedForCopy = totalBytes;
         }
     }
 
     private void appendSelectIfNeeded(int db) {
         if (db != selectedDb) {
-            groupBuffer.array(2);
-            groupBuffer.bulk(JournalKeywords.SELECT);
-            groupBuffer.bulk(db);
+            transactionBuffer.array(2);
+            transactionBuffer.bulk(JournalKeywords.SELECT);
+            transactionBuffer.bulk(db);
             groupCount++;
             selectedDb = db;
         }
@@ -245,46 +246,51 @@ final class CommandJournaller {
     /// anything.
     ///
     /// @throws CommandException if the command may make the record too long
-    void requireRoom(Call call) {
+    void requireFitsInTransaction(Call call) {
         if (!call.command().isWrite) {
             return;
         }
-        long bytes = groupBuffer.size() + call.argumentBytesFrom(0);
-        if (groupCount > 0 && bytes > groupBytesMax) {
+        long bytes = transactionBuffer.size() + call.argumentBytesFrom(0);
+        if (groupCount > 0 && bytes > transactionBytesMax) {
             throw CommandException.TRANSACTION_TOO_LONG;
         }
         // A replica needs a second copy, besides the one that is promised to the journal.
         // Only clients reserve it: the commands of a master would wait for their own reservation.
         if (call.session().delegation().originSession().caller() == Caller.CLIENT
-                && !groupReservation.tryGrowTo(bytes)) {
+                && !transactionReservation.tryGrowTo(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
     /// The size of the record of the current transaction or script so far; 0 outside of one.
-    int groupBytes() {
-        return groupBuffer.size();
+    int transactionBytes() {
+        return transactionBuffer.size();
     }
 
-    /// Begins a group: all commands until [#endGroup()] become one record.
-    void beginGroup() {
-        isGrouping = true;
+    /// Begins a group: all commands until [#endTransaction()] become one record.
+    void beginTransaction() {
+        isInTransaction = true;
         groupCount = 0;
-        groupBuffer.clear();
+        transactionBuffer.clear();
     }
 
-    /// Appends the record begun by [#beginGroup].
+    /// Appends the record begun by [#beginTransaction].
     ///
     /// @return position of its end; 0 if nothing was changed
-    long endGroup() {
-        isGrouping = false;
-        groupReservation.forceGrowTo(promisedBytes); // keeps other clients from the room during the copy
-        promiseMemory(0);
-        try (groupReservation) {
+    long endTransaction() {
+        isInTransaction = false;
+        transactionReservation.forceGrowTo(bytesReservedForCopy); // keeps other clients from the room during the copy
+        reserveMemoryForCopy(0);
+        try (transactionReservation) {
             long position = groupCount == 0
                     ? 0
-                    : append(groupDb, groupSlot, groupCount, groupBuffer.address(), groupBuffer.size());
-            groupBuffer.clear();
+                    : append(
+                            transactionDb,
+                            transactionSlot,
+                            groupCount,
+                            transactionBuffer.address(),
+                            transactionBuffer.size());
+            transactionBuffer.clear();
             return position;
         }
     }

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 /// latency events, hot keys and the audit log. Shared by all loops; safe for any thread.
 public final class CommandLogs {
     // As in Redis (slowlog.h).
-    private static final int ARGUMENTS_MAX = 32;
-    private static final int ARGUMENT_BYTES_MAX = 128;
+    private static final int LOGGED_ARGUMENTS_MAX = 32;
+    private static final int LOGGED_ARGUMENT_BYTES_MAX = 128;
 
     private static final byte[] REDACTED = "(redacted)".getBytes(StandardCharsets.US_ASCII);
 
@@ -74,14 +74,14 @@ public final class CommandLogs {
 
     /// The thresholds, prepared for quick comparisons: −1 is replaced by a number that is never reached.
     record Limits(
-            long slowNs,
-            long requestBytes,
-            long replyBytes,
-            long latencyNs,
+            long slowLogThresholdNs,
+            long largeRequestThresholdBytes,
+            long largeReplyThresholdBytes,
+            long latencyThresholdNs,
             boolean tracksLatency,
-            long slowEntriesMax,
-            long requestEntriesMax,
-            long replyEntriesMax) {
+            long slowLogEntriesMax,
+            long largeRequestEntriesMax,
+            long largeReplyEntriesMax) {
         static final Limits NONE =
                 new Limits(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, true, 0, 0, 0);
 
@@ -112,7 +112,7 @@ public final class CommandLogs {
     ///
     /// @param session the client's session
     /// @param amount the duration in microseconds, or the size in bytes
-    void add(CommandLog log, Call call, Session session, long amount, long entriesMax) {
+    void addEntry(CommandLog log, Call call, Session session, long amount, long entriesMax) {
         log.add(
                 clock.nowMs() / 1000,
                 amount,
@@ -126,7 +126,7 @@ public final class CommandLogs {
     /// than 32 arguments, 31 are kept. An argument is cut after 128 bytes. A note says how much is missing.
     private static List<byte[]> argumentsForLog(Call call) {
         int count = call.count();
-        int kept = Math.min(count, ARGUMENTS_MAX);
+        int kept = Math.min(count, LOGGED_ARGUMENTS_MAX);
         var arguments = new ArrayList<byte[]>(kept);
         for (int i = 0; i < kept; i++) {
             if (kept < count && i == kept - 1) {
@@ -140,15 +140,15 @@ public final class CommandLogs {
 
     private static byte[] truncateArgument(Call call, int index) {
         var argument = call.at(index);
-        if (argument.length() <= ARGUMENT_BYTES_MAX) {
+        if (argument.length() <= LOGGED_ARGUMENT_BYTES_MAX) {
             return argument.toBytes();
         }
-        var rest = ascii("... (" + (argument.length() - ARGUMENT_BYTES_MAX) + " more bytes)");
-        var bytes = new byte[ARGUMENT_BYTES_MAX + rest.length];
-        for (int i = 0; i < ARGUMENT_BYTES_MAX; i++) {
+        var rest = ascii("... (" + (argument.length() - LOGGED_ARGUMENT_BYTES_MAX) + " more bytes)");
+        var bytes = new byte[LOGGED_ARGUMENT_BYTES_MAX + rest.length];
+        for (int i = 0; i < LOGGED_ARGUMENT_BYTES_MAX; i++) {
             bytes[i] = argument.at(i);
         }
-        System.arraycopy(rest, 0, bytes, ARGUMENT_BYTES_MAX, rest.length);
+        System.arraycopy(rest, 0, bytes, LOGGED_ARGUMENT_BYTES_MAX, rest.length);
         return bytes;
     }
 

@@ -25,7 +25,7 @@ final class CommandTimer {
     private static final long EXACT_TIMING_THRESHOLD_NS = 1_000_000;
 
     /// Commands whose requests and replies are larger than this do not count as quick.
-    private static final long QUICK_BYTES_MAX = 4096;
+    private static final long QUICK_COMMAND_BYTES_MAX = 4096;
 
     private final LoopCounters counters;
     private final CommandLogs logs;
@@ -34,7 +34,7 @@ final class CommandTimer {
     private final int[] pendingCommandIds = new int[COMMANDS_PER_MEASUREMENT_MAX];
     private final int[] pendingSlots = new int[COMMANDS_PER_MEASUREMENT_MAX];
     private final KeyPositions keyPositions = new KeyPositions();
-    private int pendingCount;
+    private int pendingCommandCount;
     private long pendingBytes;
     private long measurementStartNs;
     private Limits limits = Limits.NONE;
@@ -67,7 +67,7 @@ final class CommandTimer {
     }
 
     /// Called before the first command of a batch.
-    void begin() {
+    void beginBatch() {
         limits = logs.limits();
         measurementStartNs = System.nanoTime();
         hotKeySearch = logs.runningHotKeySearch(measurementStartNs);
@@ -78,7 +78,7 @@ final class CommandTimer {
     ///
     /// @param previousCall the previous call
     void beforeCommand(Command command, @Nullable Call previousCall) {
-        if (pendingCount > 0 && command.id() >= 0 && !isQuickByCommandId[command.id()]) {
+        if (pendingCommandCount > 0 && command.id() >= 0 && !isQuickByCommandId[command.id()]) {
             endMeasurement(previousCall);
         }
     }
@@ -100,22 +100,22 @@ final class CommandTimer {
         }
         if (slotCounters != null) {
             int slot = slotOf(command, call);
-            pendingSlots[pendingCount] = slot;
+            pendingSlots[pendingCommandCount] = slot;
             if (slot != Frame.NO_SLOT) {
                 slotCounters.recordTraffic(slot, requestBytes, replyBytes);
             }
         }
-        pendingCommandIds[pendingCount++] = id;
+        pendingCommandIds[pendingCommandCount++] = id;
         pendingBytes += requestBytes + replyBytes;
         if (hotKeySearch != null) {
             addToHotKeySearch(hotKeySearch, command, call, endMeasurement(call), requestBytes + replyBytes);
         } else if (!isQuickByCommandId[id]
-                || pendingCount == COMMANDS_PER_MEASUREMENT_MAX
-                || pendingBytes > QUICK_BYTES_MAX
-                || limits.slowNs() < EXACT_TIMING_THRESHOLD_NS) {
+                || pendingCommandCount == COMMANDS_PER_MEASUREMENT_MAX
+                || pendingBytes > QUICK_COMMAND_BYTES_MAX
+                || limits.slowLogThresholdNs() < EXACT_TIMING_THRESHOLD_NS) {
             endMeasurement(call);
         }
-        if (requestBytes >= limits.requestBytes() || replyBytes >= limits.replyBytes()) {
+        if (requestBytes >= limits.largeRequestThresholdBytes() || replyBytes >= limits.largeReplyThresholdBytes()) {
             logIfLarge(command, call, requestBytes, replyBytes);
         }
         if (monitors.hasMonitors() && !command.has(Flag.SKIP_MONITOR)) {
@@ -172,15 +172,15 @@ final class CommandTimer {
     /// @param call the call, with its arguments
     /// @param session the client's session, which differs from the session of the call
     /// @param tookNs how long it ran; as in Redis, the time for which it was blocked does not count
-    void recordServedLatency(Command command, Call call, Session session, long tookNs) {
+    void recordDeferredCallLatency(Command command, Call call, Session session, long tookNs) {
         counters.clearIfReset();
         counters.commandCounters.recordDurationOnly(command.id(), tookNs, limits.tracksLatency());
-        if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.add(logs.slowLog, call, session, tookNs / 1000, limits.slowEntriesMax());
+        if (tookNs >= limits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
+            logs.addEntry(logs.slowLog, call, session, tookNs / 1000, limits.slowLogEntriesMax());
         }
     }
 
-    /// Nanoseconds since [#begin], provided that no command has been counted since then.
+    /// Nanoseconds since [#beginBatch], provided that no command has been counted since then.
     long nanosSinceBatchStart() {
         return System.nanoTime() - measurementStartNs;
     }
@@ -203,7 +203,7 @@ final class CommandTimer {
     ///
     /// @param last the call of that command
     void endBatch(@Nullable Call last) {
-        if (pendingCount > 0) {
+        if (pendingCommandCount > 0) {
             endMeasurement(last);
         }
     }
@@ -217,7 +217,7 @@ final class CommandTimer {
     ///
     /// @return the current time, by `System.nanoTime()`
     long restartMeasurement() {
-        if (pendingCount > 0) {
+        if (pendingCommandCount > 0) {
             endMeasurement(null);
         } else {
             measurementStartNs = System.nanoTime();
@@ -230,13 +230,13 @@ final class CommandTimer {
         long now = System.nanoTime();
         long took = now - measurementStartNs;
         measurementStartNs = now;
-        int count = pendingCount;
+        int count = pendingCommandCount;
         long each = count == 1 ? took : took / count;
         boolean track =
                 limits.tracksLatency() && (last == null || !last.session().isWaiting());
         counters.clearIfReset();
         counters.processedCommands += count;
-        boolean isBlocked = last != null && last.session().waiting() instanceof KeyWait;
+        boolean isBlocked = last != null && last.session().currentWait() instanceof KeyWait;
         for (int i = 0; i < count; i++) {
             if (isBlocked) {
                 counters.commandCounters.recordDurationOnly(
@@ -248,9 +248,9 @@ final class CommandTimer {
                 slotCounters.recordDuration(pendingSlots[i], each);
             }
         }
-        pendingCount = 0;
+        pendingCommandCount = 0;
         pendingBytes = 0;
-        if (last != null && (took >= limits.slowNs() || took >= limits.latencyNs())) {
+        if (last != null && (took >= limits.slowLogThresholdNs() || took >= limits.latencyThresholdNs())) {
             logIfSlow(last, took);
         }
         return took;
@@ -262,8 +262,8 @@ final class CommandTimer {
         }
         var command = call.command();
         logs.latencyEvents.recordIfSlow(command.has(Flag.FAST) ? "fast-command" : "command", tookNs);
-        if (tookNs >= limits.slowNs() && !command.has(Flag.SKIP_SLOWLOG)) {
-            logs.add(logs.slowLog, call, call.session(), tookNs / 1000, limits.slowEntriesMax());
+        if (tookNs >= limits.slowLogThresholdNs() && !command.has(Flag.SKIP_SLOWLOG)) {
+            logs.addEntry(logs.slowLog, call, call.session(), tookNs / 1000, limits.slowLogEntriesMax());
         }
     }
 
@@ -271,11 +271,11 @@ final class CommandTimer {
         if (command.has(Flag.SKIP_SLOWLOG)) {
             return;
         }
-        if (requestBytes >= limits.requestBytes()) {
-            logs.add(logs.largeRequestLog, call, call.session(), requestBytes, limits.requestEntriesMax());
+        if (requestBytes >= limits.largeRequestThresholdBytes()) {
+            logs.addEntry(logs.largeRequestLog, call, call.session(), requestBytes, limits.largeRequestEntriesMax());
         }
-        if (replyBytes >= limits.replyBytes()) {
-            logs.add(logs.largeReplyLog, call, call.session(), replyBytes, limits.replyEntriesMax());
+        if (replyBytes >= limits.largeReplyThresholdBytes()) {
+            logs.addEntry(logs.largeReplyLog, call, call.session(), replyBytes, limits.largeReplyEntriesMax());
         }
     }
 

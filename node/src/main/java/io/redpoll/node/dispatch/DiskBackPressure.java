@@ -30,14 +30,14 @@ public final class DiskBackPressure {
             return;
         }
         if (isBehind) {
-            pauses.begin(ServingState.DISK_BEHIND);
+            pauses.beginPause(ServingState.DISK_BEHIND);
             hasWarned = warningThrottle.tryAcquire();
             LOG.log(
                     hasWarned ? Level.WARNING : Level.FINE,
                     "The disk is too slow: {0} MB are not written yet, and clients'' writes wait for that",
                     Long.toString(journal.file().unwrittenBytes() >> 20));
         } else {
-            pauses.end(ServingState.DISK_BEHIND);
+            pauses.endPause(ServingState.DISK_BEHIND);
             LOG.log(hasWarned ? Level.INFO : Level.FINE, "The disk has caught up, writes continue");
         }
     }

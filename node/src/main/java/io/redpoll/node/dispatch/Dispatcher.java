@@ -53,7 +53,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// The argument limit for commands that cannot move to a worker thread. CLUSTER ADDSLOTS needs one argument per
     /// slot.
-    private static final int UNMOVABLE_ARGUMENTS_MAX = 20_000;
+    private static final int NON_OFFLOADABLE_ARGUMENTS_MAX = 20_000;
 
     /// Errors in the commands of another server are only logged, and no limit applies to all those of a transaction.
     private static final int LOGGED_ERROR_BYTES_MAX = 256;
@@ -83,7 +83,7 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     private final Access access;
     private final HeldSlots heldSlots;
-    private final LoopHandoff handoff;
+    private final LoopHandoff loopHandoff;
     private final ReadyKeys readyKeys;
     private final Execution execution;
     private final BlockedClientWaker waker;
@@ -102,11 +102,11 @@ public final class Dispatcher implements Runner, ClientLoop {
     private boolean isExecuting;
 
     /// Whether there was enough memory for the current command's writes, as far as can be known before it runs.
-    private boolean hasRoom;
+    private boolean hasMemoryForWrites;
 
     /// Size of the reply buffer before the current command. Its reply can be removed by truncating the buffer to this
     /// size.
-    private int replyStart;
+    private int replyStartOffset;
 
     private Command[] batchCommands = new Command[64];
     private Slice[] batchFirstKeys = new Slice[0];
@@ -116,7 +116,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     private long evictionFailedAtNs = System.nanoTime() - EVICTION_RETRY_NS;
 
     /// The session's journal position before the current command. Only used in assertions.
-    private long writtenPositionBefore;
+    private long journalPositionBeforeCommand;
 
     /// @param standbyFactory creates the dispatcher that serves the event loop while a slow command occupies this
     ///     one
@@ -147,7 +147,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         this.access = keyspace.openAccess();
         var journaller = new CommandJournaller(dependencies.journal());
         this.heldSlots = new HeldSlots(keyspace.locks(), longCommands);
-        this.handoff = new LoopHandoff(longCommands, standbyFactory, heldSlots);
+        this.loopHandoff = new LoopHandoff(longCommands, standbyFactory, heldSlots);
         var moving = new MovingKeys(access, inTransit);
         this.router = new Router(state, dependencies.journal(), heldSlots, moving, inTransit);
         this.memoryBackPressure = new MemoryBackPressure(keyspace.evictionLimit());
@@ -161,7 +161,7 @@ public final class Dispatcher implements Runner, ClientLoop {
                 access,
                 heldSlots,
                 router,
-                handoff,
+                loopHandoff,
                 journaller,
                 timer,
                 sessionWatches,
@@ -173,24 +173,24 @@ public final class Dispatcher implements Runner, ClientLoop {
                 table,
                 allCounters,
                 longCommands,
-                dependencies.scriptsMayDebug(),
+                dependencies.mayScriptsRunDebug(),
                 access,
                 heldSlots,
                 router,
-                handoff);
+                loopHandoff);
         this.services = new DispatcherServices(
                 this,
                 state,
                 keyspace,
                 waits,
                 allCounters,
-                dependencies.flushCount(),
+                dependencies.flushAndSwapCount(),
                 timer,
                 access,
                 journaller,
                 heldSlots,
                 router,
-                handoff,
+                loopHandoff,
                 execution,
                 sessionWatches,
                 transactions,
@@ -218,11 +218,11 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// The dispatcher for calls from the event loop: another one while a slow command occupies this one.
     private Dispatcher currentLoopDispatcher() {
-        return handoff.isActive() ? handoff.standby() : this;
+        return loopHandoff.isHandedOff() ? loopHandoff.standbyDispatcher() : this;
     }
 
-    LoopHandoff handoff() {
-        return handoff;
+    LoopHandoff loopHandoff() {
+        return loopHandoff;
     }
 
     BlockedClientWaker waker() {
@@ -234,7 +234,7 @@ public final class Dispatcher implements Runner, ClientLoop {
         return origin;
     }
 
-    void origin(@Nullable CommandOrigin newOrigin) {
+    void setOrigin(@Nullable CommandOrigin newOrigin) {
         origin = newOrigin;
     }
 
@@ -253,8 +253,8 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Like [#disableLockTimeout()], for a worker thread.
-    void useOnWorkerThread() {
-        heldSlots.useOnWorkerThread();
+    void configureForWorkerThread() {
+        heldSlots.configureForWorkerThread();
     }
 
     private void growBatchArrays(int count) {
@@ -269,13 +269,13 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     @Override
     public int run(Session session, Requests requests) {
-        if (handoff.isActive()) {
-            return handoff.standby().run(session, requests);
+        if (loopHandoff.isHandedOff()) {
+            return loopHandoff.standbyDispatcher().run(session, requests);
         }
         try {
             return runBatch(session, requests);
         } finally {
-            handoff.endBatch();
+            loopHandoff.endBatch();
         }
     }
 
@@ -286,9 +286,9 @@ public final class Dispatcher implements Runner, ClientLoop {
         int count = requests.count();
         prepareBatch(session, requests, count);
         invalidator.beginBatch(session);
-        int wakeUps = pauses.wakeUps();
+        int wakeUps = pauses.wakeUpCount();
         int done = 0;
-        timer.begin();
+        timer.beginBatch();
         batchStartedAtNs = timer.measurementStartNs();
         try {
             while (done < count && mayContinueBatch(session, done) && runRequest(session, requests, done, wakeUps)) {
@@ -306,7 +306,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     private boolean mayContinueBatch(Session session, int done) {
         return !session.isWaiting()
                 && !session.isClosing()
-                && !handoff.isActive()
+                && !loopHandoff.isHandedOff()
                 && (done == 0 || session.reply().size() <= BATCH_REPLY_BYTES_MAX)
                 && timer.measurementStartNs() - batchStartedAtNs <= BATCH_NS_MAX;
     }
@@ -336,29 +336,29 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Runs one request; false if it must be tried again later.
     ///
-    /// @param wakeUps the result of [Pauses#wakeUps()] when the batch began
+    /// @param wakeUps the result of [Pauses#wakeUpCount()] when the batch began
     private boolean runRequest(Session session, Requests requests, int request, int wakeUps) {
         var command = batchCommands[request];
         if (turnLimit.deferIfOverLimit(session, command)) {
             return false;
         }
-        if (!handoff.prepareForCommand(session, command)) {
+        if (!loopHandoff.prepareForCommand(session, command)) {
             return false;
         }
         timer.beforeCommand(command, currentCall);
         var reply = session.reply();
-        replyStart = reply.size();
+        replyStartOffset = reply.size();
         session.info().countCommand(command.name);
         var call = beginCall(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttp(call.at(0), session)) {
             return true;
         }
         isExecuting = false;
-        execution.begin();
+        execution.beginCommand();
         boolean failed = false;
         boolean isRefused = false;
         boolean wasOffloaded = false;
-        assert rememberWrittenPosition(session);
+        assert rememberJournalPosition(session);
         try {
             var refused = Admission.checkClientCommand(call, state);
             if (refused != null) {
@@ -373,29 +373,29 @@ public final class Dispatcher implements Runner, ClientLoop {
                 execute(session, command, call, requests, request);
             }
         } catch (CommandException e) {
-            if (Route.isHeldBack(e)) {
+            if (Route.isRetrySignal(e)) {
                 assert hasWrittenNothing(session) : command + " has written and is to run again";
                 heldSlots.release();
                 invalidator.endCommand();
                 if (e == Route.RETRY_LATER) {
-                    pauses.pauseSession(session, heldSlots.takeRefusedSlot(), wakeUps);
+                    pauses.pauseSession(session, heldSlots.takeSlotThatCausedRetry(), wakeUps);
                 } else {
                     scheduleRouteRetry(session);
                 }
                 return false;
             }
-            failed = replyWithError(session, command, replyStart, e);
+            failed = replyWithError(session, command, replyStartOffset, e);
             isRefused = !failed;
         } catch (OffloadException e) {
-            reply.truncate(replyStart);
+            reply.truncate(replyStartOffset);
             heldSlots.release();
             offloader.offload(call, this);
             wasOffloaded = true;
         }
         if (session.isOffloaded()) {
             recordOffloadedCallStats(session, command, call, failed);
-        } else if (wasOffloaded || execution.hasRun()) {
-            recordCallStats(session, command, call, requests, request, replyStart, failed);
+        } else if (wasOffloaded || execution.hasHandlerRun()) {
+            recordCallStats(session, command, call, requests, request, replyStartOffset, failed);
         } else if (isRefused) {
             long beganNs = timer.measurementStartNs();
             turnLimit.recordElapsedTime(
@@ -405,7 +405,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             session.options().setAsking(false);
         }
         if (session.options().replyMode() != ClientOptions.ReplyMode.ON) {
-            session.applyReplyMode(replyStart, Admission.repliesByPush(command));
+            session.applyReplyMode(replyStartOffset, Admission.repliesByPush(command));
         }
         invalidator.endCommand();
         resetClientCaching(session, command);
@@ -419,13 +419,13 @@ public final class Dispatcher implements Runner, ClientLoop {
         }
     }
 
-    private boolean rememberWrittenPosition(Session session) {
-        writtenPositionBefore = session.replyDependencies().writtenPosition();
+    private boolean rememberJournalPosition(Session session) {
+        journalPositionBeforeCommand = session.replyDependencies().lastWritePosition();
         return true;
     }
 
     private boolean hasWrittenNothing(Session session) {
-        return session.replyDependencies().writtenPosition() == writtenPositionBefore;
+        return session.replyDependencies().lastWritePosition() == journalPositionBeforeCommand;
     }
 
     /// Resets CLIENT CACHING, which applies to only one command or transaction (networking.c, resetClient).
@@ -441,7 +441,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     ///
     /// @return whether the command ran
     boolean replyWithError(Session session, Command command, int replyStart, CommandException error) {
-        boolean ran = execution.hasRun();
+        boolean ran = execution.hasHandlerRun();
         if (!ran) {
             timer.countRejection(command);
         }
@@ -489,7 +489,8 @@ public final class Dispatcher implements Runner, ClientLoop {
         if (failed) {
             timer.countFailure(command);
         }
-        timer.recordServedLatency(command, call, session.delegation().client(), timer.nanosSinceBatchStart());
+        timer.recordDeferredCallLatency(
+                command, call, session.delegation().clientSession(), timer.nanosSinceBatchStart());
     }
 
     private Call beginCall(Session session, Command command, Requests requests, int request) {
@@ -498,7 +499,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             call = newCall(session, command);
             currentCall = call;
         }
-        call.begin(session, command, requests, request);
+        call.resetForRequest(session, command, requests, request);
         return call;
     }
 
@@ -513,8 +514,8 @@ public final class Dispatcher implements Runner, ClientLoop {
     private void execute(Session session, Command command, Call call, Requests requests, int request) {
         isExecuting = true;
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
-            requireFewArguments(command, call);
-            if (call.count() > CommandMemory.ARGUMENTS_MAX && !call.isFromServer()) {
+            refuseTooManyArguments(command, call);
+            if (call.count() > CommandMemory.ARGUMENTS_MAX && !call.isReplicatedOrReplayed()) {
                 throw CommandException
                         .NEEDS_TOO_MUCH_MEMORY; // before a worker thread keeps them while it waits for a lock
             }
@@ -523,24 +524,24 @@ public final class Dispatcher implements Runner, ClientLoop {
             }
         }
         if (command.has(Flag.BLOCKING)) {
-            requireRoomForEvents();
+            deferWhileEventsAreBacklogged();
         }
         if (command.hasOneKey()) {
             var key = batchFirstKeys[request];
             call.at(command.firstKey).point(key);
             int slot = key.slot();
             router.requireSlotServedHere(slot, command, session);
-            makeRoom(call);
+            evictIfNeeded(call);
             router.lockSlot(slot, call);
             runLocked(call, command.handler, slot, requests, request);
             serveBlockedClients();
             return;
         }
-        var handler = command.prepare(call);
+        var handler = command.prepareBeforeLocking(call);
         if (!command.hasKeys()) {
             heldSlots.release();
             if (command.isWrite) {
-                makeRoom(call);
+                evictIfNeeded(call);
                 router.lockAll(call);
             }
             runLocked(call, handler, Frame.NO_SLOT, requests, request);
@@ -548,11 +549,11 @@ public final class Dispatcher implements Runner, ClientLoop {
             heldSlots.release();
             return;
         }
-        heldSlots.begin();
-        makeRoom(call);
+        heldSlots.beginSlotSet();
+        evictIfNeeded(call);
         router.addKeySlots(command, call);
         prefetchKeys(call);
-        router.routeAndLockAdded(call);
+        router.routeAndLockAddedSlots(call);
         runLocked(call, handler, heldSlots.onlySlot(), requests, request);
         serveBlockedClients();
         heldSlots.release();
@@ -573,13 +574,13 @@ public final class Dispatcher implements Runner, ClientLoop {
     /// Refuses a command that has too many arguments to run on the event loop and cannot move to a worker thread.
     /// Scripts are exempt, and so are Pub/Sub commands, because clients subscribe to all their channels at once
     /// after a reconnect.
-    private static void requireFewArguments(Command command, Call call) {
-        if (call.count() <= UNMOVABLE_ARGUMENTS_MAX || command.has(Flag.PUBSUB)) {
+    private static void refuseTooManyArguments(Command command, Call call) {
+        if (call.count() <= NON_OFFLOADABLE_ARGUMENTS_MAX || command.has(Flag.PUBSUB)) {
             return;
         }
         boolean isMovable = command.hasKeys() && (command.mayMoveToWorker() || command.group() == Group.SCRIPTING);
         if (!isMovable || command.has(Flag.BLOCKING)) {
-            throw CommandException.tooManyArguments(command.name, UNMOVABLE_ARGUMENTS_MAX);
+            throw CommandException.tooManyArguments(command.name, NON_OFFLOADABLE_ARGUMENTS_MAX);
         }
     }
 
@@ -596,56 +597,56 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Whether there was enough memory for the current command's writes, as far as can be known before it runs.
-    boolean hasRoom() {
-        return hasRoom;
+    boolean hasMemoryForWrites() {
+        return hasMemoryForWrites;
     }
 
     /// Evicts keys until memory is below its limit, also before a read, as in Redis.
     ///
     /// @throws CommandException if there is no memory for a write that may need some
-    private void makeRoom(Call call) {
+    private void evictIfNeeded(Call call) {
         var command = call.command();
         var session = call.session();
         boolean isMemoryShort = isMemoryShort(session);
         if (command.group() == Group.SCRIPTING) {
             if (keyspace.isOverEvictionLimit()) {
-                requireRoomForEvents();
+                deferWhileEventsAreBacklogged();
             }
         } else if (batchStartedAtNs - evictionFailedAtNs < EVICTION_RETRY_NS && command.isRead && !isMemoryShort) {
             return;
         }
-        makeRoom((command.isWrite && command.has(Flag.GROWS)) || (isMemoryShort && needsMemory(command)), session);
+        evictIfNeeded((command.isWrite && command.has(Flag.GROWS)) || (isMemoryShort && needsMemory(command)), session);
         if (isMemoryShort && command.isWrite) {
-            awaitReservations(session);
+            deferWhileMemoryIsReserved(session);
         }
         if (isMemoryShort && command.group() == Group.SCRIPTING && !command.isWrite && command.mayWrite(call)) {
-            memoryBackPressure.holdBackUnlessTimedOut();
-            awaitReservations(session);
+            memoryBackPressure.deferCommandUnlessTimedOut();
+            deferWhileMemoryIsReserved(session);
         }
     }
 
     /// @param grows whether the command needs memory, so that it is refused if none can be freed
-    void makeRoom(boolean grows, Session session) {
-        hasRoom = true;
+    void evictIfNeeded(boolean grows, Session session) {
+        hasMemoryForWrites = true;
         boolean isMemoryShort = isMemoryShort(session);
         if (!keyspace.isOverEvictionLimit() && !isMemoryShort) {
             return;
         }
         if (grows) {
-            requireRoomForEvents();
+            deferWhileEventsAreBacklogged();
         }
         heldSlots.release();
         access.beginCommand(0, nowMs);
-        boolean hasEvicted = evictions.makeRoom(access);
+        boolean hasEvicted = evictions.evictForWrite(access);
         if (!hasEvicted) {
             evictionFailedAtNs = batchStartedAtNs;
         }
-        hasRoom = hasEvicted && !isMemoryShort;
+        hasMemoryForWrites = hasEvicted && !isMemoryShort;
         // Invalidations of evicted keys precede the reply, and are sent even if the command fails.
-        replyStart = session.reply().size();
-        if (!hasRoom && grows) {
+        replyStartOffset = session.reply().size();
+        if (!hasMemoryForWrites && grows) {
             if (isMemoryShort) {
-                memoryBackPressure.holdBackUnlessTimedOut();
+                memoryBackPressure.deferCommandUnlessTimedOut();
             }
             if (!hasEvicted && access.slotBlockingEviction() >= 0) {
                 heldSlots.lockOnly(access.slotBlockingEviction()); // holds the command back until that slot is free
@@ -662,14 +663,14 @@ public final class Dispatcher implements Runner, ClientLoop {
     }
 
     /// Holds a write back while running commands have reserved the memory. Even a deletion needs some for the journal.
-    void awaitReservations(Session session) {
+    void deferWhileMemoryIsReserved(Session session) {
         if (isMemoryShort(session) && MemoryCeiling.PROCESS.isOvercommitted()) {
             throw Route.MEMORY_IS_SHORT;
         }
     }
 
     /// Holds the command back while too many keyspace events wait to be compared with patterns.
-    private void requireRoomForEvents() {
+    private void deferWhileEventsAreBacklogged() {
         if (notifications.isDeliveryBehind()) {
             throw Route.MEMORY_IS_SHORT;
         }
@@ -696,30 +697,30 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     /// Queues a command of a transaction.
     private void queueInTransaction(Session session, Command command, Call call, Requests requests, int request) {
-        requireFewArguments(command, call);
+        refuseTooManyArguments(command, call);
         if (command.hasKeys() && state.isClusterEnabled()) {
-            heldSlots.begin();
+            heldSlots.beginSlotSet();
             router.addSlotsAndRoute(session, command, call);
             heldSlots.release();
         }
         // Queueing itself needs memory, so a client is refused if there is none. The node's own transactions may still
         // delete keys. Near the ceiling, which may pass in a moment, only commands that add data wait.
         boolean grows = isMemoryShort(session) ? needsMemory(command) : session.caller() != Caller.INTERNAL;
-        makeRoom(grows || command.has(Flag.GROWS), session);
+        evictIfNeeded(grows || command.has(Flag.GROWS), session);
         transactions.queueCommand(session, command, call, requests, request);
     }
 
     /// Begins a transaction, or a script outside of one.
-    void beginGroup() {
-        execution.beginGroup();
+    void beginTransactionOrScript() {
+        execution.beginTransactionOrScript();
     }
 
     /// Runs a command of the transaction in progress, whose keys are locked.
-    void runQueued(Session session, Command command, Call call, Requests queued, int index) {
-        execution.begin();
+    void runQueuedCommand(Session session, Command command, Call call, Requests queued, int index) {
+        execution.beginCommand();
         long start = queued.isInline(index) ? 0 : queued.startAddress(index);
         int length = (int) (queued.endAddress(index) - queued.startAddress(index));
-        execution.runInGroup(call, slotOf(command, call), start, length, nowMs);
+        execution.runInTransactionOrScript(call, slotOf(command, call), start, length, nowMs);
     }
 
     static int slotOf(Command command, Call call) {
@@ -735,7 +736,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     void runInScript(Session session, Command command, Call call, int slot) {
         timer.beforeCommand(command, null);
         try {
-            execution.runInGroup(call, slot, 0, 0, nowMs);
+            execution.runInTransactionOrScript(call, slot, 0, 0, nowMs);
         } catch (CommandException e) {
             timer.afterCommand(command, call, 0, session.reply().size(), true);
             throw e;
@@ -756,8 +757,8 @@ public final class Dispatcher implements Runner, ClientLoop {
 
     @Override
     public void retryBlockedClients(KeyWaits.Queue queue, @Nullable KeyWait only) {
-        if (handoff.isActive()) {
-            handoff.standby().retryBlockedClients(queue, only);
+        if (loopHandoff.isHandedOff()) {
+            loopHandoff.standbyDispatcher().retryBlockedClients(queue, only);
             return;
         }
         nowMs = clock.nowMs();
@@ -765,7 +766,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             if (only == null) {
                 readyKeys.add(queue);
             } else {
-                waker.serveDeferred(only, queue, nowMs);
+                waker.serveDeferredClient(only, queue, nowMs);
             }
             serveBlockedClients();
         } finally {

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 /// The arguments that the constructors of all [Dispatcher]s of a node have in common.
 ///
 /// @param commands called for each new dispatcher, because some commands create dispatchers themselves
-/// @param flushCount counts the commands that empty a database or swap it with another
-/// @param scriptsMayDebug whether scripts may run DEBUG PROTOCOL, for tests (DEBUG SET-DISABLE-DENY-SCRIPTS)
+/// @param flushAndSwapCount counts the commands that empty a database or swap it with another
+/// @param mayScriptsRunDebug whether scripts may run DEBUG PROTOCOL, for tests (DEBUG SET-DISABLE-DENY-SCRIPTS)
 public record DispatcherDependencies(
         Supplier<CommandTable> commands,
         ServingState state,
@@ -31,5 +31,5 @@ public record DispatcherDependencies(
         Evictions evictions,
         CommandLogs logs,
         Monitors monitors,
-        AtomicLong flushCount,
-        AtomicBoolean scriptsMayDebug) {}
+        AtomicLong flushAndSwapCount,
+        AtomicBoolean mayScriptsRunDebug) {}

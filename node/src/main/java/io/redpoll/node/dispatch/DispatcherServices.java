@@ -22,7 +22,7 @@ import java.util.stream.IntStream;
 /// of whole databases. Each event loop has one instance.
 final class DispatcherServices implements DispatchControl {
     private final Dispatcher dispatcher;
-    private final AtomicLong flushCount;
+    private final AtomicLong flushAndSwapCount;
     private final ServingState state;
     private final Keyspace keyspace;
     private final ChangeNotifier notifier;
@@ -46,7 +46,7 @@ final class DispatcherServices implements DispatchControl {
             Keyspace keyspace,
             KeyWaits waits,
             Counters allCounters,
-            AtomicLong flushCount,
+            AtomicLong flushAndSwapCount,
             CommandTimer timer,
             Access access,
             CommandJournaller journaller,
@@ -58,7 +58,7 @@ final class DispatcherServices implements DispatchControl {
             TransactionDispatcher transactions,
             ScriptDispatcher scriptDispatcher) {
         this.dispatcher = dispatcher;
-        this.flushCount = flushCount;
+        this.flushAndSwapCount = flushAndSwapCount;
         this.state = state;
         this.keyspace = keyspace;
         this.notifier = execution.notifier();
@@ -80,21 +80,21 @@ final class DispatcherServices implements DispatchControl {
     public void runTransaction(Session session) {
         var transaction = session.transaction();
         if (transaction != null && transaction.isOpen() && !transaction.hasQueueingError()) {
-            makeRoomForQueued(session, transaction.isDeniedOnOom());
+            evictForTransaction(session, transaction.isDeniedOnOom());
             if (transaction.hasWrites()) {
-                dispatcher.awaitReservations(session);
+                dispatcher.deferWhileMemoryIsReserved(session);
             }
         }
-        transactions.run(session);
+        transactions.runTransaction(session);
     }
 
     /// Frees memory for a transaction. As in Redis, the whole EXEC is refused if its commands need memory and there is
     /// none.
-    private void makeRoomForQueued(Session session, boolean grows) {
+    private void evictForTransaction(Session session, boolean grows) {
         try {
-            dispatcher.makeRoom(grows, session);
+            dispatcher.evictIfNeeded(grows, session);
         } catch (CommandException e) {
-            if (Route.isHeldBack(e)) {
+            if (Route.isRetrySignal(e)) {
                 throw e;
             }
             discardTransaction(session);
@@ -103,12 +103,12 @@ final class DispatcherServices implements DispatchControl {
     }
 
     @Override
-    public boolean hasRoom(long bytes) {
-        return dispatcher.hasRoom() && access.fitsMaxmemory(bytes) && isBelowCeiling(bytes);
+    public boolean fitsInMaxmemory(long bytes) {
+        return dispatcher.hasMemoryForWrites() && access.fitsMaxmemory(bytes) && fitsInProcessMemory(bytes);
     }
 
     @Override
-    public boolean isBelowCeiling(long moreBytes) {
+    public boolean fitsInProcessMemory(long moreBytes) {
         return !keyspace.wouldExceedCeiling(keyspace.commandMemoryCeilingBytes(), moreBytes);
     }
 
@@ -142,20 +142,20 @@ final class DispatcherServices implements DispatchControl {
             heldSlots.release();
             throw Route.RETRY_LATER;
         }
-        var refused = Admission.checkScript(bounds, state, dispatcher.hasRoom());
+        var refused = Admission.checkScript(bounds, state, dispatcher.hasMemoryForWrites());
         if (refused != null) {
             throw refused;
         }
         if (heldSlots.holdsAll() && !isTransaction) {
-            router.requireNothingFrozen();
+            router.requireNoFrozenSlots();
         }
         access.setHoldsAllLocks(heldSlots.holdsAll());
         if (!isTransaction) {
-            dispatcher.beginGroup();
+            dispatcher.beginTransactionOrScript();
         }
         long entered = timer.enterNested();
         try {
-            scriptDispatcher.begin(call, bounds, dispatcher.hasRoom());
+            scriptDispatcher.beginScript(call, bounds, dispatcher.hasMemoryForWrites());
             body.accept(scriptDispatcher);
         } finally {
             scriptDispatcher.endScript();
@@ -164,29 +164,29 @@ final class DispatcherServices implements DispatchControl {
             // The script's changes are already in the journal; the call itself changed nothing.
             access.beginCommand(session.db(), dispatcher.nowMs());
             if (!isTransaction) {
-                long position = journaller.endGroup();
+                long position = journaller.endTransaction();
                 if (position > 0) {
-                    session.replyDependencies().noteWrittenPosition(position);
+                    session.replyDependencies().noteLastWritePosition(position);
                 }
             }
         }
     }
 
     @Override
-    public void handOffLoop() {
-        handoff.begin();
-        if (!handoff.isActive() && dispatcher.waker().canMoveToWorker()) {
+    public void handOffEventLoop() {
+        handoff.handOffIfPossible();
+        if (!handoff.isHandedOff() && dispatcher.waker().canMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
     }
 
     @Override
-    public long stepsOnLoopMax() {
-        return dispatcher.waker().stepsOnLoopMax();
+    public long eventLoopWorkMax() {
+        return dispatcher.waker().eventLoopWorkMax();
     }
 
     @Override
-    public boolean isLoopHandedOff() {
+    public boolean isEventLoopHandedOff() {
         return handoff.isStandby();
     }
 
@@ -200,7 +200,7 @@ final class DispatcherServices implements DispatchControl {
             return;
         }
         if (!keyspace.locks().tryLockOutOfOrder(slot, ScriptDispatcher.EXTRA_LOCK_TIMEOUT_NS)) {
-            throw CommandException.BUSY;
+            throw CommandException.BUSY_SCRIPT;
         }
         try {
             task.run();
@@ -218,7 +218,7 @@ final class DispatcherServices implements DispatchControl {
     public void blockOnKeys(Call call, AwaitedKeys awaited) {
         var origin = dispatcher.origin();
         var loop = origin == null ? dispatcher : origin.loop();
-        var wait = new KeyWait(waits, loop, allCounters, call, awaited, slotsOfUnawaitedKeys(call, awaited));
+        var wait = new KeyWait(waits, loop, allCounters, call, awaited, slotsOfKeysNotWaitedFor(call, awaited));
         if (origin == null) {
             wait.begin(call);
         } else {
@@ -232,7 +232,7 @@ final class DispatcherServices implements DispatchControl {
     }
 
     /// Slots of keys that the call needs but does not wait for.
-    private int[] slotsOfUnawaitedKeys(Call call, AwaitedKeys awaited) {
+    private int[] slotsOfKeysNotWaitedFor(Call call, AwaitedKeys awaited) {
         call.command().findKeys(call, keyPositions);
         return IntStream.range(0, keyPositions.count())
                 .map(keyPositions::positionOf)
@@ -249,15 +249,15 @@ final class DispatcherServices implements DispatchControl {
 
     @Override
     public void flush(int database) {
-        notifier.flush(database, this::keyExists);
-        flushCount.incrementAndGet();
+        notifier.flushDatabase(database, this::keyExists);
+        flushAndSwapCount.incrementAndGet();
         execution.noteNonKeyChange();
     }
 
     @Override
     public void swapDatabases(int one, int other) {
         notifier.swapDatabases(one, other, this::keyExists);
-        flushCount.incrementAndGet();
+        flushAndSwapCount.incrementAndGet();
         execution.noteNonKeyChange();
     }
 

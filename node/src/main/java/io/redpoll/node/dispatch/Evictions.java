@@ -24,11 +24,11 @@ public final class Evictions {
     /// fails anyway.
     ///
     /// @return false if memory is still short
-    boolean makeRoom(Access access) {
+    boolean evictForWrite(Access access) {
         return runEviction(() -> keyspace.evict(access));
     }
 
-    /// Like [#makeRoom(Access)], but not for a write: called after the limit was lowered.
+    /// Like [#evictForWrite(Access)], but not for a write: called after the limit was lowered.
     boolean evictToLimit(Access access) {
         return runEviction(() -> keyspace.evictUntilStrictlyWithinLimit(access));
     }
@@ -50,7 +50,7 @@ public final class Evictions {
 
     /// Waits for all evictions in progress. Call this after setting a restriction, which prevents new evictions.
     @SuppressWarnings("LockNotBeforeTry") // only waits for the current holder
-    public void awaitAll() {
+    public void awaitRunningEvictions() {
         evictionLock.writeLock().lock();
         evictionLock.writeLock().unlock();
     }

@@ -32,10 +32,10 @@ import org.jspecify.annotations.Nullable;
 /// instance.
 final class Execution implements KeyChangeListener {
     /// A longer write moves to a worker thread, because its bytes are copied several times.
-    private static final int WRITE_ON_LOOP_BYTES_MAX = 32 << 20;
+    private static final int EVENT_LOOP_WRITE_BYTES_MAX = 32 << 20;
 
     /// A transaction or script that adds less data is not stopped half-way because others have filled the process.
-    private static final int SMALL_GROUP_BYTES_MAX = 1 << 20;
+    private static final int SMALL_TRANSACTION_BYTES_MAX = 1 << 20;
 
     private final ServingState state;
     private final Keyspace keyspace;
@@ -51,17 +51,17 @@ final class Execution implements KeyChangeListener {
     private final LoopCounters counters;
     private final KeyPositions keyPositions = new KeyPositions();
     private @Nullable Call runningCall;
-    private boolean hasRun;
+    private boolean hasHandlerRun;
     private boolean hasNonKeyChange;
 
     /// The length of the names of the expired keys and fields that the running command has removed.
-    private long removedNameBytes;
+    private long expiredNameBytes;
 
     /// The [ceiling][Keyspace#commandMemoryCeilingBytes()] of the last transaction or script that began.
-    private long groupCeilingBytes = Long.MAX_VALUE;
+    private long transactionMemoryLimitBytes = Long.MAX_VALUE;
 
     /// The size of the data at that time.
-    private long usedBytesAtGroupStart;
+    private long usedBytesAtTransactionStart;
 
     Execution(
             ServingState state,
@@ -93,14 +93,14 @@ final class Execution implements KeyChangeListener {
         return notifier;
     }
 
-    /// Whether a handler was called since [#begin()]. If not, the command was refused.
-    boolean hasRun() {
-        return hasRun;
+    /// Whether a handler was called since [#beginCommand()]. If not, the command was refused.
+    boolean hasHandlerRun() {
+        return hasHandlerRun;
     }
 
     /// Called before each command.
-    void begin() {
-        hasRun = false;
+    void beginCommand() {
+        hasHandlerRun = false;
     }
 
     /// Runs a command's handler and journals what it changed.
@@ -115,26 +115,27 @@ final class Execution implements KeyChangeListener {
     }
 
     /// Begins a transaction or script. Its commands become one record, and share one limit for their memory.
-    void beginGroup() {
-        journaller.beginGroup();
-        groupCeilingBytes = keyspace.commandMemoryCeilingBytes();
-        usedBytesAtGroupStart = keyspace.usedMemory();
+    void beginTransactionOrScript() {
+        journaller.beginTransaction();
+        transactionMemoryLimitBytes = keyspace.commandMemoryCeilingBytes();
+        usedBytesAtTransactionStart = keyspace.usedMemory();
     }
 
     /// Like [#run(Call, int, long, int, long)], for a command of a transaction or script.
-    void runInGroup(Call call, int slot, long requestAddress, int requestBytes, long nowMs) {
+    void runInTransactionOrScript(Call call, int slot, long requestAddress, int requestBytes, long nowMs) {
         try {
-            journaller.requireRoom(call);
+            journaller.requireFitsInTransaction(call);
         } catch (CommandException tooLong) {
             access.refuseIfApplyingMasterData(); // skipping the command would leave the replica different
             throw tooLong;
         }
         if (call.command().has(Flag.GROWS)
-                && keyspace.wouldExceedCeiling(groupCeilingBytes, 0)
-                && !call.isFromServer()) {
+                && keyspace.wouldExceedCeiling(transactionMemoryLimitBytes, 0)
+                && !call.isReplicatedOrReplayed()) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        if (call.command().mayAddData && keyspace.usedMemory() - usedBytesAtGroupStart > SMALL_GROUP_BYTES_MAX) {
+        if (call.command().mayAddData
+                && keyspace.usedMemory() - usedBytesAtTransactionStart > SMALL_TRANSACTION_BYTES_MAX) {
             call.memory().requireRoomForData();
         } else if (call.command().mayAllocate && MemoryCeiling.PROCESS.isExhausted()) {
             call.memory().requireRoom(0);
@@ -147,7 +148,7 @@ final class Execution implements KeyChangeListener {
         try {
             runAndJournal(call, handler, slot, requestAddress, requestBytes, nowMs);
         } finally {
-            call.clearRecord();
+            call.clearJournalRecord();
             call.memory().release();
             notifier.reportChangedKeys();
         }
@@ -160,20 +161,20 @@ final class Execution implements KeyChangeListener {
         }
         var session = call.session();
         var command = call.command();
-        if (session.options().isImportSource() && !call.isFromServer()) {
+        if (session.options().isImportSource() && !call.isReplicatedOrReplayed()) {
             access.beginImportCommand(session.db());
         } else {
             access.beginCommand(session.db(), session.options().isImportSource() ? Access.BEFORE_ANY_EXPIRY : nowMs);
         }
         access.setReportsChanges(notifier.isAnyObserverActive() || waits.isActive());
         access.setReadCommand(command.isRead);
-        removedNameBytes = 0;
+        expiredNameBytes = 0;
         access.setReadsRemoveExpiredKeys(
-                command.hasKeys() && (state.restrictions() & Admission.CHANGES_STOPPED_MASK) == 0);
+                command.hasKeys() && (state.restrictions() & Admission.WRITES_STOPPED_MASK) == 0);
         access.setMarksKeysUsed(!session.options().isNoTouch());
         invalidator.beginCommand();
         CommandException failure = null;
-        hasRun = true;
+        hasHandlerRun = true;
         int replyStart = session.reply().size();
         boolean isReplyLost = false;
         session.replyLimit().beginReply(!command.isWrite, replyStart);
@@ -186,11 +187,11 @@ final class Execution implements KeyChangeListener {
             if (command.isWrite && access.keys().isSnapshotRunning() && command.mayMoveToWorker()) {
                 expectSnapshotCopyWork(call);
             }
-            if (requestBytes > WRITE_ON_LOOP_BYTES_MAX
+            if (requestBytes > EVENT_LOOP_WRITE_BYTES_MAX
                     && command.isWrite
                     && command.mayMoveToWorker()
                     && !command.has(Flag.BLOCKING)) {
-                call.expectBytes(requestBytes);
+                call.expectBytesCopied(requestBytes);
             }
             if (notifications.isOn()) {
                 expectEventMatchingWork(call);
@@ -201,14 +202,14 @@ final class Execution implements KeyChangeListener {
             assert access.changeCount() == 0 : command + " has changed data and is to begin again";
             throw restart;
         } catch (RuntimeException | StackOverflowError | AssertionError e) {
-            failure = HandlerErrors.of(command, e);
+            failure = HandlerErrors.toErrorReply(command, e);
         } finally {
             isReplyLost = session.replyLimit().endReply(replyStart);
             if (call.count() > LoopLimits.ARGUMENTS_MAX) {
                 access.releaseSourceArrays();
             }
         }
-        hasRun = true; // even if the commands that it ran were refused
+        hasHandlerRun = true; // even if the commands that it ran were refused
         if (command.replyDependsOnData()) {
             session.replyDependencies().noteDataRead(state.masterGeneration());
         }
@@ -220,14 +221,14 @@ final class Execution implements KeyChangeListener {
                 invalidator.trackReadKeys(call, session);
             }
         }
-        boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL && command.hasKeys();
+        boolean mayHaveDamagedKeys = failure == CommandException.INTERNAL_ERROR && command.hasKeys();
         if (command.isWrite && (access.changeCount() > 0 || hasNonKeyChange || mayHaveDamagedKeys)) {
             hasNonKeyChange = false;
-            long position = failure == null || call.isRecordComplete()
+            long position = failure == null || call.isJournalRecordComplete()
                     ? journaller.recordCall(call, session.db(), slot, requestAddress, requestBytes)
                     : recordKeysAfterFailure(call, failure, slot);
             if (position > 0) {
-                session.replyDependencies().noteWrittenPosition(position);
+                session.replyDependencies().noteLastWritePosition(position);
             }
         }
         if (failure != null) {
@@ -236,7 +237,7 @@ final class Execution implements KeyChangeListener {
         if (isResultIgnored) {
             session.reply().ok();
         } else if (isReplyLost) {
-            throw CommandException.REPLY_ABOVE_LIMIT;
+            throw CommandException.REPLY_EXCEEDS_OUTPUT_LIMIT;
         }
     }
 
@@ -256,7 +257,7 @@ final class Execution implements KeyChangeListener {
         long steps = 0;
         for (int i = 0; i < keyPositions.count(); i++) {
             var key = call.at(keyPositions.positionOf(i));
-            if (isLocked(call.command(), key)) {
+            if (isKeyLocked(call.command(), key)) {
                 steps += access.keys().estimateSnapshotWork(key);
                 call.expectWork(steps);
             }
@@ -264,7 +265,7 @@ final class Execution implements KeyChangeListener {
     }
 
     /// Whether a key of the command may be read. A blocked client is served without the locks of its other keys.
-    private boolean isLocked(Command command, Slice key) {
+    private boolean isKeyLocked(Command command, Slice key) {
         return !command.has(Flag.BLOCKING) || heldSlots.holds(key.slot());
     }
 
@@ -275,11 +276,11 @@ final class Execution implements KeyChangeListener {
         command.findKeys(call, keyPositions);
         for (int i = 0; i < keyPositions.count(); i++) {
             var key = call.at(keyPositions.positionOf(i));
-            if (isLocked(command, key)) {
+            if (isKeyLocked(command, key)) {
                 notifier.recordChangedKey(db, key);
             }
         }
-        return journaller.recordKeyContents(call, failure, keyPositions, key -> isLocked(command, key), db, slot);
+        return journaller.recordKeyContents(call, failure, keyPositions, key -> isKeyLocked(command, key), db, slot);
     }
 
     /// Notes that the command in progress has changed something other than keys.
@@ -300,7 +301,7 @@ final class Execution implements KeyChangeListener {
     @Override
     public void onAwaitingLock(int slot) {
         if (longCommands.isAnyOverdue() && keyspace.locks().isHeldForLong(slot)) {
-            throw CommandException.BUSY;
+            throw CommandException.BUSY_SCRIPT;
         }
         if (runningCall != null) {
             runningCall.expectWork(Long.MAX_VALUE);
@@ -308,10 +309,10 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
-    public void beforeCopy(long bytes) {
+    public void beforeStringCopy(long bytes) {
         if (runningCall != null && access.changeCount() == 0) {
-            runningCall.expectBytes(bytes);
-            runningCall.memory().reserve(bytes);
+            runningCall.expectBytesCopied(bytes);
+            runningCall.memory().reserveOffHeap(bytes);
         }
     }
 
@@ -329,7 +330,7 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void onSilentChange(int database, Slice key) {
-        notifier.onSilentWrite(database, key);
+        notifier.onWriteWithoutEvent(database, key);
     }
 
     @Override
@@ -338,18 +339,18 @@ final class Execution implements KeyChangeListener {
     }
 
     @Override
-    public boolean isBehind() {
+    public boolean needsBackPressure() {
         return notifications.isDeliveryBehind();
     }
 
     @Override
-    public boolean isJournalRecordLarge() {
-        return Math.max(journaller.groupBytes(), removedNameBytes) > SMALL_GROUP_BYTES_MAX;
+    public boolean mustReadsAvoidChanges() {
+        return Math.max(journaller.transactionBytes(), expiredNameBytes) > SMALL_TRANSACTION_BYTES_MAX;
     }
 
     @Override
     public void beforeRemoval(int database, Slice key, Removal why) {
-        removedNameBytes += key.length();
+        expiredNameBytes += key.length();
         journaller.recordRemoval(database, key);
         notifier.beforeRemoval(database, key, why);
     }
@@ -362,9 +363,9 @@ final class Execution implements KeyChangeListener {
 
     @Override
     public void fieldsExpired(int database, Slice key, FieldNames fields, boolean all) {
-        removedNameBytes += key.length();
+        expiredNameBytes += key.length();
         for (int i = 0; i < fields.count(); i++) {
-            removedNameBytes += fields.name(i).length();
+            expiredNameBytes += fields.name(i).length();
         }
         journaller.recordRemoval(database, key, fields);
         notifier.beforeFieldExpiry(database, key, fields.count(), all);

@@ -74,9 +74,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         this.notifier = observers.newNotifier();
         this.latencyEvents = latencyEvents;
         this.journaller = new CommandJournaller(journal);
-        this.thread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::run);
+        this.thread = Thread.ofPlatform().name("expirer").daemon().unstarted(this::runExpiryLoop);
         state.onRestrictionsLifted(lifted -> {
-            if ((lifted & Admission.CHANGES_STOPPED_MASK) != 0) {
+            if ((lifted & Admission.WRITES_STOPPED_MASK) != 0) {
                 wake();
             }
         });
@@ -100,13 +100,13 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
         sweepLock.unlock();
     }
 
-    private void run() {
+    private void runExpiryLoop() {
         var access = keyspace.openAccess();
         access.setListener(this);
         try {
             while (!isClosed) {
                 long sweptAtNs = monotonicClock.nowNs();
-                if (isBehind()) {
+                if (needsBackPressure()) {
                     LockSupport.parkNanos(this, SWEEP_PERIOD_NS);
                     continue;
                 }
@@ -115,7 +115,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
                     continue;
                 }
                 access.releaseCachedBlocks();
-                sleepUntilDue();
+                sleepUntilNextExpiry();
                 long earlyNs = sweptAtNs + SWEEP_PERIOD_NS - monotonicClock.nowNs();
                 if (earlyNs > 0 && !isClosed) {
                     LockSupport.parkNanos(this, earlyNs);
@@ -132,9 +132,9 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     }
 
     /// Sleeps until the next key expires, so that an idle node does not wake up needlessly.
-    private void sleepUntilDue() {
+    private void sleepUntilNextExpiry() {
         long leftMs = SLEEP_MS_MAX;
-        if (isActiveExpiryOn && mayRemove()) {
+        if (isActiveExpiryOn && mayRemoveKeys()) {
             leftMs = Math.min(leftMs, keyspace.nextExpiryMs(this::wake) - clock.nowMs());
         }
         if (leftMs > 0 && !isClosed) {
@@ -151,15 +151,15 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     boolean sweep(Access access) {
         sweepLock.lock();
         try {
-            if (isActiveExpiryOn && mayRemove()) {
+            if (isActiveExpiryOn && mayRemoveKeys()) {
                 long beganNs = monotonicClock.nowNs();
-                keyspace.runExpireCycle(access, clock.nowMs(), this::mayRemove);
+                keyspace.runExpireCycle(access, clock.nowMs(), this::mayRemoveKeys);
                 long tookNs = monotonicClock.nowNs() - beganNs;
                 counters.expiryDurationNs.add(tookNs);
                 latencyEvents.recordIfSlow("expire-cycle", tookNs);
                 evictIfOverLimit(access);
                 notifier.invalidator().endBatch();
-                return keyspace.hasExpiryBacklog(access) || isBehind();
+                return keyspace.hasExpiryBacklog(access) || needsBackPressure();
             }
             return false;
         } finally {
@@ -169,8 +169,8 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
 
     /// Whether keys may be removed. Also checked under each slot's lock, so that no key disappears after a pause has
     /// begun.
-    private boolean mayRemove() {
-        return (state.restrictions() & Admission.CHANGES_STOPPED_MASK) == 0;
+    private boolean mayRemoveKeys() {
+        return (state.restrictions() & Admission.WRITES_STOPPED_MASK) == 0;
     }
 
     /// Evicts keys if memory is above its limit. If nothing can be evicted, the next attempt comes only after a while.
@@ -190,7 +190,7 @@ public final class Expirer implements KeyChangeListener, AutoCloseable {
     public void onAdditionalEvent(int database, Slice key, Event event) {}
 
     @Override
-    public boolean isBehind() {
+    public boolean needsBackPressure() {
         return notifications.isDeliveryBehind();
     }
 

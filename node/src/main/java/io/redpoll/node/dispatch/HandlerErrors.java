@@ -15,17 +15,18 @@ public final class HandlerErrors {
 
     private HandlerErrors() {}
 
-    /// The error that the caller sees. An unexpected exception is logged, and becomes [CommandException#INTERNAL].
-    public static CommandException of(Command command, Throwable thrown) {
+    /// The error that the caller sees. An unexpected exception is logged, and becomes
+    /// [CommandException#INTERNAL_ERROR].
+    public static CommandException toErrorReply(Command command, Throwable thrown) {
         return switch (thrown) {
             case CommandException error -> error;
-            case StoreException refusal -> CommandException.of(refusal);
+            case StoreException refusal -> CommandException.fromStoreException(refusal);
             case ReplicaFullException full -> CommandException.error(String.valueOf(full.getMessage()));
             case BufferTooLongException _ -> CommandException.REPLY_TOO_LONG;
             case TextTooLongException _ -> CommandException.ARGUMENT_TOO_LONG;
             default -> {
                 LOG.log(Level.SEVERE, "Command " + command + " failed because of a bug in Redpoll", thrown);
-                yield CommandException.INTERNAL;
+                yield CommandException.INTERNAL_ERROR;
             }
         };
     }

@@ -13,20 +13,20 @@ import java.util.function.BooleanSupplier;
 /// Consecutive commands on one slot keep its lock. Several locks are taken in ascending order, so that two threads
 /// cannot deadlock. Used by one thread.
 public final class HeldSlots {
-    private static final int NONE = -1;
+    private static final int NO_SLOT = -1;
 
     /// How long to wait for a lock that a slow command may hold.
-    private static final long SLOW_HOLDER_WAIT_NS = 200_000;
+    private static final long WAIT_FOR_SLOW_COMMAND_NS = 200_000;
 
     /// How long a worker thread waits for a lock while a script is over its time limit.
-    private static final long OVERDUE_HOLDER_WAIT_NS = 10_000_000;
+    private static final long WAIT_FOR_BUSY_SCRIPT_NS = 10_000_000;
 
-    private final SlotLocks shortHoldLocks;
+    private final SlotLocks defaultLocks;
     private SlotLocks locks;
     private final LongCommands longCommands;
     private boolean waitsWithoutTimeout;
     private boolean isOnWorkerThread;
-    private boolean avoidsSlowCommands;
+    private boolean neverWaitsForSlowCommands;
 
     /// Whether the last attempt to lock failed because this thread must back off: another thread
     /// [wants][SlotLocks#hasOutOfOrderWaiters()] a lock that this thread holds, or this thread has waited too
@@ -39,20 +39,20 @@ public final class HeldSlots {
     /// How long a thread without a time limit waits for a lock before it backs off and releases its other locks.
     private long backOffTimeoutNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
 
-    private int busySlot = Frame.NO_SLOT;
-    private int refusedSlot = Frame.NO_SLOT;
-    private int singleSlot = NONE;
+    private int slotHeldBySlowCommand = Frame.NO_SLOT;
+    private int slotThatCausedRetry = Frame.NO_SLOT;
+    private int singleLockedSlot = NO_SLOT;
     private boolean holdsAllSlots;
 
     /// The slots to lock; the first `lockedCount` of them are locked.
-    private int[] slots = new int[16];
+    private int[] addedSlots = new int[16];
 
-    private int slotCount;
+    private int addedSlotCount;
     private int lockedCount;
 
     /// @param longCommands the slow commands, which may hold locks for a long time
     public HeldSlots(SlotLocks locks, LongCommands longCommands) {
-        this.shortHoldLocks = locks;
+        this.defaultLocks = locks;
         this.locks = locks;
         this.longCommands = longCommands;
     }
@@ -68,7 +68,7 @@ public final class HeldSlots {
 
     /// Like [#disableTimeout()], for a worker thread. Its commands may be slow, so other threads do not wait for its
     /// locks.
-    void useOnWorkerThread() {
+    void configureForWorkerThread() {
         disableTimeout();
         isOnWorkerThread = true;
         locks = locks.forLongCommands();
@@ -76,21 +76,21 @@ public final class HeldSlots {
 
     /// Returns and resets the slot that caused a command to be refused because a worker thread holds its lock;
     /// [Frame#NO_SLOT] if there is none.
-    int takeRefusedSlot() {
-        int slot = refusedSlot;
-        refusedSlot = Frame.NO_SLOT;
+    int takeSlotThatCausedRetry() {
+        int slot = slotThatCausedRetry;
+        slotThatCausedRetry = Frame.NO_SLOT;
         return slot;
     }
 
     /// Whether a slow command held the lock that could not be taken.
-    boolean isAwaitingSlowCommand() {
-        return busySlot != Frame.NO_SLOT;
+    boolean isBlockedBySlowCommand() {
+        return slotHeldBySlowCommand != Frame.NO_SLOT;
     }
 
     /// The error for a command that needs the lock that could not be taken.
     private CommandException lockFailureError() {
-        var refusal = isAwaitingSlowCommand() ? longCommands.lockConflictError() : Route.LOCK_IS_TAKEN;
-        refusedSlot = refusal == Route.RETRY_LATER ? busySlot : Frame.NO_SLOT;
+        var refusal = isBlockedBySlowCommand() ? longCommands.lockConflictError() : Route.LOCK_IS_TAKEN;
+        slotThatCausedRetry = refusal == Route.RETRY_LATER ? slotHeldBySlowCommand : Frame.NO_SLOT;
         return refusal;
     }
 
@@ -116,9 +116,9 @@ public final class HeldSlots {
     private boolean awaitLock(int slot, boolean holdsOthers) {
         long beganNs = System.nanoTime();
         do {
-            if ((avoidsSlowCommands || (!waitsWithoutTimeout && !longCommands.isAnyOverdue()))
+            if ((neverWaitsForSlowCommands || (!waitsWithoutTimeout && !longCommands.isAnyOverdue()))
                     && locks.isHeldForLong(slot)) {
-                busySlot = slot;
+                slotHeldBySlowCommand = slot;
                 return false;
             }
             boolean isTooLong = waitsWithoutTimeout && System.nanoTime() - beganNs > backOffTimeoutNs;
@@ -127,32 +127,32 @@ public final class HeldSlots {
                 awaitedSlot = slot;
                 return false;
             }
-            if (locks.tryLock(slot, SLOW_HOLDER_WAIT_NS / 4)) {
+            if (locks.tryLock(slot, WAIT_FOR_SLOW_COMMAND_NS / 4)) {
                 return true;
             }
         } while (System.nanoTime() - beganNs <= lockTimeoutNs());
-        busySlot = locks.isHeldForLong(slot) ? slot : Frame.NO_SLOT;
+        slotHeldBySlowCommand = locks.isHeldForLong(slot) ? slot : Frame.NO_SLOT;
         return false;
     }
 
     /// How long to wait for a lock.
     private long lockTimeoutNs() {
         if (waitsWithoutTimeout) {
-            return isOnWorkerThread && longCommands.isAnyOverdue() ? OVERDUE_HOLDER_WAIT_NS : Long.MAX_VALUE;
+            return isOnWorkerThread && longCommands.isAnyOverdue() ? WAIT_FOR_BUSY_SCRIPT_NS : Long.MAX_VALUE;
         }
-        return longCommands.isAnyRunning() ? SLOW_HOLDER_WAIT_NS : Long.MAX_VALUE;
+        return longCommands.isAnyRunning() ? WAIT_FOR_SLOW_COMMAND_NS : Long.MAX_VALUE;
     }
 
     /// Locks this slot, and releases all other locks.
     ///
     /// @throws CommandException if a slow command holds the lock
     public void lockOnly(int slot) {
-        if (slot != singleSlot) {
+        if (slot != singleLockedSlot) {
             release();
             if (!tryLock(slot, false)) {
                 throw lockFailureError();
             }
-            singleSlot = slot;
+            singleLockedSlot = slot;
         }
     }
 
@@ -190,8 +190,8 @@ public final class HeldSlots {
             longCommands.wakeLockWaiters();
         }
         if (!waitsWithoutTimeout) {
-            busySlot = locks.isHeldForLong(awaitedSlot) ? awaitedSlot : Frame.NO_SLOT;
-            return !isAwaitingSlowCommand() && locks.yieldToOutOfOrderWaiters();
+            slotHeldBySlowCommand = locks.isHeldForLong(awaitedSlot) ? awaitedSlot : Frame.NO_SLOT;
+            return !isBlockedBySlowCommand() && locks.yieldToOutOfOrderWaiters();
         }
         locks.yieldToOutOfOrderWaiters();
         if (!tryLock(awaitedSlot, false)) {
@@ -202,19 +202,20 @@ public final class HeldSlots {
         return true;
     }
 
-    /// Tells other threads not to wait for the locks that are held now, or are taken until [#clearLongHold()].
-    public void markLongHold() {
+    /// Tells other threads not to wait for the locks that are held now, or are taken until
+    /// [#unmarkHeldBySlowCommand()].
+    public void markHeldBySlowCommand() {
         locks = locks.forLongCommands();
-        if (singleSlot != NONE) {
-            locks.markHeldForLong(singleSlot);
+        if (singleLockedSlot != NO_SLOT) {
+            locks.markHeldForLong(singleLockedSlot);
         }
         for (int i = 0; i < (holdsAllSlots ? HashSlot.COUNT : lockedCount); i++) {
-            locks.markHeldForLong(holdsAllSlots ? i : slots[i]);
+            locks.markHeldForLong(holdsAllSlots ? i : addedSlots[i]);
         }
     }
 
-    public void clearLongHold() {
-        locks = shortHoldLocks;
+    public void unmarkHeldBySlowCommand() {
+        locks = defaultLocks;
     }
 
     public boolean holdsAll() {
@@ -222,56 +223,56 @@ public final class HeldSlots {
     }
 
     public boolean holdsAny() {
-        return holdsAllSlots || singleSlot != NONE || lockedCount > 0;
+        return holdsAllSlots || singleLockedSlot != NO_SLOT || lockedCount > 0;
     }
 
     boolean holds(int slot) {
-        if (holdsAllSlots || singleSlot == slot) {
+        if (holdsAllSlots || singleLockedSlot == slot) {
             return true;
         }
         for (int i = 0; i < lockedCount; i++) {
-            if (slots[i] == slot) {
+            if (addedSlots[i] == slot) {
                 return true;
             }
         }
         return false;
     }
 
-    /// Begins a new set of slots, which [#lockAdded()] locks. Releases the locks held before.
-    public void begin() {
+    /// Begins a new set of slots, which [#lockAddedSlots()] locks. Releases the locks held before.
+    public void beginSlotSet() {
         release();
     }
 
     /// Adds a slot to the set, unless it is there already.
     public void add(int slot) {
-        if (slotCount == slots.length) {
+        if (addedSlotCount == addedSlots.length) {
             sortAndDeduplicate();
-            if (slotCount > slots.length / 2) {
-                slots = Arrays.copyOf(slots, slots.length * 2);
+            if (addedSlotCount > addedSlots.length / 2) {
+                addedSlots = Arrays.copyOf(addedSlots, addedSlots.length * 2);
             }
         }
-        slots[slotCount++] = slot;
+        addedSlots[addedSlotCount++] = slot;
     }
 
     /// The slot that was added first. At least one must have been added.
     int firstAddedSlot() {
-        return slots[0];
+        return addedSlots[0];
     }
 
     boolean hasSingleAddedSlot() {
-        for (int i = 1; i < slotCount; i++) {
-            if (slots[i] != slots[0]) {
+        for (int i = 1; i < addedSlotCount; i++) {
+            if (addedSlots[i] != addedSlots[0]) {
                 return false;
             }
         }
-        return slotCount > 0;
+        return addedSlotCount > 0;
     }
 
     /// Locks the slots that were added.
     ///
     /// @throws CommandException if a slow command holds one of the locks; this thread then holds none
-    public void lockAdded() {
-        if (!tryLockAdded()) {
+    public void lockAddedSlots() {
+        if (!tryLockAddedSlots()) {
             throw lockFailureError();
         }
     }
@@ -279,37 +280,37 @@ public final class HeldSlots {
     /// Locks the slots that were added.
     ///
     /// @return false if a slow command holds one of the locks; this thread then holds none
-    boolean tryLockAdded() {
+    boolean tryLockAddedSlots() {
         sortAndDeduplicate();
         backOffTimeoutNs = SlotLocks.FIRST_LOCK_TIMEOUT_NS;
-        while (lockedCount < slotCount) {
-            if (tryLock(slots[lockedCount], lockedCount > 0)) {
+        while (lockedCount < addedSlotCount) {
+            if (tryLock(addedSlots[lockedCount], lockedCount > 0)) {
                 lockedCount++;
                 continue;
             }
-            unlockAdded();
+            unlockAddedSlots();
             if (!awaitAfterBackingOff()) {
-                slotCount = 0;
+                addedSlotCount = 0;
                 return false;
             }
         }
         return true;
     }
 
-    /// Like [#tryLockAdded()], but even a thread [without a timeout][#disableTimeout()] does not wait for a slow
-    /// command.
-    boolean tryLockAddedUnlessSlow() {
-        avoidsSlowCommands = true;
+    /// Like [#tryLockAddedSlots()], but even a thread [without a timeout][#disableTimeout()] does not wait for a
+    /// slow command.
+    boolean tryLockUnlessSlowCommandHolds() {
+        neverWaitsForSlowCommands = true;
         try {
-            return tryLockAdded();
+            return tryLockAddedSlots();
         } finally {
-            avoidsSlowCommands = false;
+            neverWaitsForSlowCommands = false;
         }
     }
 
-    private void unlockAdded() {
+    private void unlockAddedSlots() {
         while (lockedCount > 0) {
-            locks.unlock(slots[--lockedCount]);
+            locks.unlock(addedSlots[--lockedCount]);
         }
     }
 
@@ -317,7 +318,7 @@ public final class HeldSlots {
     ///
     /// @param isUsable checked once the slot is locked
     /// @return false, without the lock, if the wait timed out or the slot is not usable
-    boolean tryLockOneMore(int slot, long waitNs, BooleanSupplier isUsable) {
+    boolean tryLockExtraSlot(int slot, long waitNs, BooleanSupplier isUsable) {
         if (!locks.tryLockOutOfOrder(slot, waitNs)) {
             return false;
         }
@@ -325,26 +326,26 @@ public final class HeldSlots {
             locks.unlock(slot);
             return false;
         }
-        assert lockedCount == slotCount : "a set is being added to";
-        if (slotCount == slots.length) {
-            slots = Arrays.copyOf(slots, slots.length * 2);
+        assert lockedCount == addedSlotCount : "a set is being added to";
+        if (addedSlotCount == addedSlots.length) {
+            addedSlots = Arrays.copyOf(addedSlots, addedSlots.length * 2);
         }
-        slots[slotCount++] = slot;
+        addedSlots[addedSlotCount++] = slot;
         lockedCount++;
         return true;
     }
 
-    /// Takes all other locks, like [#tryLockOneMore].
+    /// Takes all other locks, like [#tryLockExtraSlot].
     ///
     /// @param waitNs how long to wait for each lock
     /// @return false if a wait timed out; this thread then holds the same locks as before
-    boolean tryLockRemaining(long waitNs) {
+    boolean tryLockAllOtherSlots(long waitNs) {
         var before = new BitSet(HashSlot.COUNT);
-        if (singleSlot != NONE) {
-            before.set(singleSlot);
+        if (singleLockedSlot != NO_SLOT) {
+            before.set(singleLockedSlot);
         }
         for (int i = 0; i < lockedCount; i++) {
-            before.set(slots[i]);
+            before.set(addedSlots[i]);
         }
         for (int slot = before.nextClearBit(0); slot < HashSlot.COUNT; slot = before.nextClearBit(slot + 1)) {
             if (!locks.tryLockOutOfOrder(slot, waitNs)) {
@@ -356,40 +357,40 @@ public final class HeldSlots {
                 return false;
             }
         }
-        singleSlot = NONE;
-        slotCount = 0;
+        singleLockedSlot = NO_SLOT;
+        addedSlotCount = 0;
         lockedCount = 0;
         holdsAllSlots = true;
         return true;
     }
 
     private void sortAndDeduplicate() {
-        Arrays.sort(slots, 0, slotCount);
+        Arrays.sort(addedSlots, 0, addedSlotCount);
         int kept = 0;
-        for (int i = 0; i < slotCount; i++) {
-            if (kept == 0 || slots[kept - 1] != slots[i]) {
-                slots[kept++] = slots[i];
+        for (int i = 0; i < addedSlotCount; i++) {
+            if (kept == 0 || addedSlots[kept - 1] != addedSlots[i]) {
+                addedSlots[kept++] = addedSlots[i];
             }
         }
-        slotCount = kept;
+        addedSlotCount = kept;
     }
 
     /// The slot of the set, or [Frame#NO_SLOT] if it has several.
     int onlySlot() {
-        return slotCount == 1 ? slots[0] : Frame.NO_SLOT;
+        return addedSlotCount == 1 ? addedSlots[0] : Frame.NO_SLOT;
     }
 
     /// Releases all locks, and clears the set.
     public void release() {
-        if (singleSlot != NONE) {
-            locks.unlock(singleSlot);
-            singleSlot = NONE;
+        if (singleLockedSlot != NO_SLOT) {
+            locks.unlock(singleLockedSlot);
+            singleLockedSlot = NO_SLOT;
         }
         if (holdsAllSlots) {
             holdsAllSlots = false;
             locks.unlockAll();
         }
-        unlockAdded();
-        slotCount = 0;
+        unlockAddedSlots();
+        addedSlotCount = 0;
     }
 }

@@ -26,7 +26,7 @@ public final class InternalClient implements AutoCloseable {
     private static final int BATCH_BYTES_MAX = 512 << 10;
 
     /// Allows as many arguments as a client's command may have with this heap. Another node may have a larger one.
-    private static final RespLimits LIMITS = new RespLimits(
+    private static final RespLimits PARSER_LIMITS = new RespLimits(
             CommandMemory.ARGUMENTS_MAX,
             RespLimits.INTERNAL.argumentBytesMax(),
             RespLimits.FROM_MASTER.inlineBytesMax(),
@@ -44,14 +44,14 @@ public final class InternalClient implements AutoCloseable {
     private final Dispatcher dispatcher;
     private final Session session;
     private final RespWriter commandBuffer = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
-    private final RespReader reader = new RespReader(LIMITS);
+    private final RespReader reader = new RespReader(PARSER_LIMITS);
     private final Requests requests = new Requests();
 
     InternalClient(InternalClients pool, Dispatcher dispatcher, Keyspace keyspace) {
         this.pool = pool;
         this.dispatcher = dispatcher;
         this.keyspace = keyspace;
-        dispatcher.handoff().markWithoutLoop();
+        dispatcher.loopHandoff().markWithoutEventLoop();
         session = Session.withoutClient(
                 Caller.INTERNAL, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
     }
@@ -63,7 +63,7 @@ public final class InternalClient implements AutoCloseable {
     }
 
     /// Makes its commands fail unless their slot has moved away. That is checked while the slot is locked.
-    public InternalClient onlyForStaleKeys() {
+    public InternalClient restrictToMovedAwaySlots() {
         session.options().limitToMovedSlots();
         return this;
     }
@@ -83,23 +83,24 @@ public final class InternalClient implements AutoCloseable {
     /// Runs the commands written since the last call, and waits while they are held back. Replies are dropped.
     ///
     /// @param database the database in which the first command runs
-    public void run(int database) throws InterruptedException {
-        runForReplies(database);
+    public void runBufferedCommands(int database) throws InterruptedException {
+        runAndCollectReplies(database);
         session.reply().clear();
     }
 
-    /// Like [#run(int)].
+    /// Like [#runBufferedCommands(int)].
     ///
     /// @return the replies, valid until the next call
     /// @throws IllegalArgumentException if the text is not a sequence of whole commands, or a reply is too large
-    public RespWriter runForReplies(int database) throws InterruptedException {
-        return runForRepliesWhile(database, _ -> true);
+    public RespWriter runAndCollectReplies(int database) throws InterruptedException {
+        return runAndCollectRepliesWhile(database, _ -> true);
     }
 
-    /// Like [#runForReplies(int)], but drops the remaining commands once the condition is false.
+    /// Like [#runAndCollectReplies(int)], but drops the remaining commands once the condition is false.
     ///
     /// @param mayContinue gets the replies so far, after each batch of commands; it may remove them
-    public RespWriter runForRepliesWhile(int database, Predicate<RespWriter> mayContinue) throws InterruptedException {
+    public RespWriter runAndCollectRepliesWhile(int database, Predicate<RespWriter> mayContinue)
+            throws InterruptedException {
         session.selectDb(database);
         session.reply().truncate(0);
         long from = commandBuffer.address();
@@ -145,7 +146,7 @@ public final class InternalClient implements AutoCloseable {
 
     /// This session is not notified when a pause ends, so it tries again after a while.
     private void cancelWait() {
-        var waiting = session.waiting();
+        var waiting = session.currentWait();
         if (waiting != null) {
             waiting.cancel();
             session.wake();
@@ -185,8 +186,8 @@ public final class InternalClient implements AutoCloseable {
     }
 
     /// The journal position after this client's last change.
-    public long writtenPosition() {
-        return session.replyDependencies().writtenPosition();
+    public long lastWriteJournalPosition() {
+        return session.replyDependencies().lastWritePosition();
     }
 
     /// Forgets watched keys and an open transaction, and frees the buffers. Must be called exactly once.

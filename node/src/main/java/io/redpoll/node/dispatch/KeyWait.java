@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 
 /// One session's wait for keys, with the request that will be tried again.
 ///
-/// Any thread may end the wait, but it ends only once. The thread that serves the client [claims][#claim] the wait,
-/// so that a timeout happens either before or after serving. The reply is passed to the client's event loop.
+/// Any thread may end the wait, but it ends only once. The thread that serves the client
+/// [claims][#claimForCurrentThread] the wait, so that a timeout happens either before or after serving. The reply is
+/// passed to the client's event loop.
 final class KeyWait implements Waiting {
     /// The shortest and the longest delay before a command is tried again although no key has changed.
     private static final long RETRY_MS_MIN = 10;
@@ -34,13 +35,13 @@ final class KeyWait implements Waiting {
     private static final long RETRY_MS_MAX = 60_000;
 
     /// A client with more keys [defers][#tryDeferRetry] retries.
-    private static final int UNDEFERRED_KEYS_MAX = 128;
+    private static final int IMMEDIATE_RETRY_KEYS_MAX = 128;
 
     /// So does a client for which a change of all keys would parse more bytes.
-    private static final long UNDEFERRED_BYTES_MAX = 1 << 20;
+    private static final long IMMEDIATE_RETRY_BYTES_MAX = 1 << 20;
 
     /// For this long after a claim, other threads wait for its release. Later they leave their work to its holder.
-    private static final long CLAIM_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    private static final long CLAIM_RELEASE_TIMEOUT_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
     /// Errors can repeat long names, and those of all clients may wait for an event loop without a charge.
     static final int ERROR_BYTES_MAX = 512;
@@ -52,7 +53,7 @@ final class KeyWait implements Waiting {
     private final Command command;
     private final AwaitedKeys awaitedKeys;
     private final int db;
-    private final int protocol;
+    private final int respVersion;
     private final int slot;
     private final int[] otherSlots;
     private final List<KeyWaits.Entry> queueEntries = new ArrayList<>(1);
@@ -80,8 +81,10 @@ final class KeyWait implements Waiting {
     /// @param otherSlots the slots of keys that the command needs but does not wait for
     KeyWait(KeyWaits waits, ClientLoop loop, Counters counters, Call call, AwaitedKeys awaitedKeys, int[] otherSlots) {
         this.heapBytes = KeyWaits.estimateHeapBytes(call, awaitedKeys);
-        call.memory().reserve(call.command().isWrite ? 0 : call.argumentBytesFrom(0)); // a write has done that already
-        this.session = call.session().delegation().client();
+        call.memory()
+                .reserveOffHeap(
+                        call.command().isWrite ? 0 : call.argumentBytesFrom(0)); // a write has done that already
+        this.session = call.session().delegation().clientSession();
         session.chargeHeap(heapBytes); // before anything changes, because both may throw
         this.waits = waits;
         this.loop = loop;
@@ -89,15 +92,15 @@ final class KeyWait implements Waiting {
         this.command = call.command();
         this.awaitedKeys = awaitedKeys;
         this.db = call.session().db();
-        this.protocol = call.reply().protocol();
+        this.respVersion = call.reply().protocol();
         this.slot = call.at(awaitedKeys.firstKeyIndex()).slot();
         this.otherSlots = otherSlots;
-        var copy = copy(call);
+        var copy = encodeRequest(call);
         this.requestBytes = copy.capacity();
         this.request = copy;
     }
 
-    private static ByteBuf copy(Call call) {
+    private static ByteBuf encodeRequest(Call call) {
         var text = new RespWriter(ByteBufAllocator.DEFAULT);
         text.array(call.count());
         for (int i = 0; i < call.count(); i++) {
@@ -133,7 +136,7 @@ final class KeyWait implements Waiting {
     }
 
     private void scheduleRetry() {
-        var delayMs = awaitedKeys.nextRetryMs();
+        var delayMs = awaitedKeys.nextRetryDelayMs();
         if (delayMs != null) {
             nextRetryTask = session.connection()
                     .schedule(this::retryUnchangedKeys, Math.clamp(delayMs.getAsLong(), RETRY_MS_MIN, RETRY_MS_MAX));
@@ -149,8 +152,8 @@ final class KeyWait implements Waiting {
 
     /// Each key has a turn of the event loop, so that it serves other clients between thousands of them.
     private void retryNextKey(Iterator<KeyWaits.Queue> queues) {
-        var delayMs = awaitedKeys.nextRetryMs();
-        if (delayMs == null || isOver()) {
+        var delayMs = awaitedKeys.nextRetryDelayMs();
+        if (delayMs == null || hasEnded()) {
             return;
         }
         if (queues.hasNext() && delayMs.getAsLong() <= 0) {
@@ -161,7 +164,7 @@ final class KeyWait implements Waiting {
         }
     }
 
-    private synchronized boolean isOver() {
+    private synchronized boolean hasEnded() {
         return request == null;
     }
 
@@ -171,9 +174,9 @@ final class KeyWait implements Waiting {
     synchronized void onRetryFoundNothing() {
         long otherKeys = (long) awaitedKeys.lastKeyIndex() - awaitedKeys.firstKeyIndex();
         if (deferredQueues == null
-                && (otherKeys >= UNDEFERRED_KEYS_MAX || otherKeys * requestBytes > UNDEFERRED_BYTES_MAX)) {
+                && (otherKeys >= IMMEDIATE_RETRY_KEYS_MAX || otherKeys * requestBytes > IMMEDIATE_RETRY_BYTES_MAX)) {
             deferredQueues = new LinkedHashSet<>();
-            var _ = session.connection().schedule(this::retryDeferred, 0);
+            var _ = session.connection().schedule(this::runDeferredRetry, 0);
         }
     }
 
@@ -191,15 +194,15 @@ final class KeyWait implements Waiting {
         }
     }
 
-    private void retryDeferred() {
-        var queue = pollDeferred();
+    private void runDeferredRetry() {
+        var queue = pollDeferredQueue();
         if (queue != null) {
-            var _ = session.connection().schedule(this::retryDeferred, 0);
+            var _ = session.connection().schedule(this::runDeferredRetry, 0);
             loop.retryBlockedClients(queue, this);
         }
     }
 
-    private synchronized KeyWaits.@Nullable Queue pollDeferred() {
+    private synchronized KeyWaits.@Nullable Queue pollDeferredQueue() {
         var queues = deferredQueues;
         if (queues == null || queues.isEmpty()) {
             deferredQueues = null;
@@ -224,8 +227,8 @@ final class KeyWait implements Waiting {
         return db;
     }
 
-    int protocol() {
-        return protocol;
+    int respVersion() {
+        return respVersion;
     }
 
     int[] otherSlots() {
@@ -241,7 +244,7 @@ final class KeyWait implements Waiting {
     ///
     /// @return the request as RESP; null if the wait is over, or if another thread is slow to serve the client. In
     ///     that case, the queue is retried afterwards
-    synchronized @Nullable ByteBuf claim(KeyWaits.Queue queue) {
+    synchronized @Nullable ByteBuf claimForCurrentThread(KeyWaits.Queue queue) {
         if (!awaitClaimRelease()) {
             if (pendingRetries == null) {
                 pendingRetries = new LinkedHashSet<>();
@@ -259,7 +262,7 @@ final class KeyWait implements Waiting {
 
     /// Ends a claim, and does the work that other threads have left meanwhile.
     ///
-    /// @param claimed the result of [#claim]
+    /// @param claimed the result of [#claimForCurrentThread]
     /// @return whether the wait is over
     synchronized boolean releaseClaim(ByteBuf claimed) {
         claimed.release();
@@ -269,17 +272,17 @@ final class KeyWait implements Waiting {
             pendingEndTask.run();
         }
         if (pendingRetries != null) {
-            pendingRetries.forEach(waits::retry);
+            pendingRetries.forEach(waits::scheduleRetry);
             pendingRetries = null;
         }
-        return isOver();
+        return hasEnded();
     }
 
     /// Returns false if another thread still serves the client.
     private synchronized boolean awaitClaimRelease() {
         try {
             while (request != null && claimingThread != null && !claimingThread.equals(Thread.currentThread())) {
-                long leftNs = claimedAtNs + CLAIM_WAIT_NS - System.nanoTime();
+                long leftNs = claimedAtNs + CLAIM_RELEASE_TIMEOUT_NS - System.nanoTime();
                 if (leftNs <= 0) {
                     return false;
                 }
@@ -305,8 +308,9 @@ final class KeyWait implements Waiting {
         isRedirectPending = true;
         session.connection().execute(() -> {
             isRedirectPending = false;
-            var redirect = session.waiting() == this ? Route.checkBlockedClient(slot, command, session, state) : null;
-            if (redirect != null && !Route.isHeldBack(redirect)) {
+            var redirect =
+                    session.currentWait() == this ? Route.checkBlockedClient(slot, command, session, state) : null;
+            if (redirect != null && !Route.isRetrySignal(redirect)) {
                 unblock(redirect);
             }
         });
@@ -315,27 +319,27 @@ final class KeyWait implements Waiting {
     /// Ends the wait with the reply of a retry.
     ///
     /// @param position the journal position after the retry's changes; 0 if there were none
-    /// @param masterPeriod the number of this node's period as master in which the retry ran
-    synchronized void completeWithReply(@Nullable ByteBuf reply, long position, long masterPeriod) {
+    /// @param masterGeneration the number of this node's period as master in which the retry ran
+    synchronized void completeWithReply(@Nullable ByteBuf reply, long position, long masterGeneration) {
         if (request != null) { // the client may have left meanwhile
             leaveQueues();
         }
         long replyBytes = reply == null ? 0 : reply.capacity();
-        waits.undeliveredBytes.addAndGet(replyBytes);
+        waits.undeliveredReplyBytes.addAndGet(replyBytes);
         session.connection().execute(() -> {
-            waits.undeliveredBytes.addAndGet(-replyBytes);
-            if (session.waiting() != this) {
+            waits.undeliveredReplyBytes.addAndGet(-replyBytes);
+            if (session.currentWait() != this) {
                 if (reply != null) {
                     reply.release();
                 }
                 return;
             }
             if (position > 0) {
-                session.replyDependencies().noteWrittenPosition(position);
+                session.replyDependencies().noteLastWritePosition(position);
             }
             if (reply != null) {
-                session.replyDependencies().noteDataRead(masterPeriod);
-                if (session.isWaitingReplyMuted()) {
+                session.replyDependencies().noteDataRead(masterGeneration);
+                if (session.isBlockedCommandReplyMuted()) {
                     reply.release();
                 } else {
                     session.reply().append(reply);
@@ -352,9 +356,9 @@ final class KeyWait implements Waiting {
 
     /// Ends the wait with an error that depends on data.
     ///
-    /// @param masterPeriod the number of this node's period as master in which the data was read
-    void fail(CommandException error, long masterPeriod) {
-        endWithErrorOrNil(error, () -> session.replyDependencies().noteDataRead(masterPeriod));
+    /// @param masterGeneration the number of this node's period as master in which the data was read
+    void fail(CommandException error, long masterGeneration) {
+        endWithErrorOrNil(error, () -> session.replyDependencies().noteDataRead(masterGeneration));
     }
 
     @Override
@@ -381,7 +385,7 @@ final class KeyWait implements Waiting {
                 ? null
                 : Arrays.copyOf(error.wireBytes(), Math.min(error.wireBytes().length, ERROR_BYTES_MAX));
         session.connection().execute(() -> {
-            if (session.waiting() == this) {
+            if (session.currentWait() == this) {
                 beforeReply.run();
                 replyErrorOrNil(text);
                 resumeSession();
@@ -391,7 +395,7 @@ final class KeyWait implements Waiting {
     }
 
     private void replyErrorOrNil(byte @Nullable [] error) {
-        if (session.isWaitingReplyMuted()) {
+        if (session.isBlockedCommandReplyMuted()) {
             return;
         }
         if (error != null) {

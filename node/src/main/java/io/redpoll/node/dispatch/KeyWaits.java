@@ -51,8 +51,8 @@ public final class KeyWaits implements KeyspaceObserver {
         private final int slot;
         private @Nullable Entry first;
         private @Nullable Entry last;
-        private int failingOnDeletionCount;
-        private volatile boolean isPostponed;
+        private int waitersFailingOnDeletion;
+        private volatile boolean isRetryPostponed;
 
         private Queue(int db, byte[] key, int slot) {
             this.db = db;
@@ -86,7 +86,7 @@ public final class KeyWaits implements KeyspaceObserver {
     private final ServingState state;
 
     /// The size of the replies that have not reached their clients' event loops yet.
-    final AtomicLong undeliveredBytes = new AtomicLong();
+    final AtomicLong undeliveredReplyBytes = new AtomicLong();
 
     /// Linked, because walking a plain hash table takes as long as at its largest size.
     private final Map<NamedKey, Queue> queueOfKey = new LinkedHashMap<>();
@@ -95,7 +95,7 @@ public final class KeyWaits implements KeyspaceObserver {
     /// The queues that are to be retried, by their first client.
     private final Map<KeyWait, Retries> retriesOfWait = new HashMap<>();
 
-    private final Runnable retryPostponedTask = this::retryPostponed;
+    private final Runnable retryPostponedTask = this::retryPostponedQueues;
     private final AtomicIntegerArray entryCountBySlot = new AtomicIntegerArray(HashSlot.COUNT);
     private volatile boolean hasWaits;
 
@@ -146,7 +146,7 @@ public final class KeyWaits implements KeyspaceObserver {
                 last.next = entry;
             }
             queue.last = entry;
-            queue.failingOnDeletionCount += awaited.failsWithoutKey() ? 1 : 0;
+            queue.waitersFailingOnDeletion += awaited.failsOnKeyDeletion() ? 1 : 0;
             entryCountBySlot.getAndIncrement(key.slot());
             wait.queueEntries().add(entry);
         }
@@ -164,7 +164,7 @@ public final class KeyWaits implements KeyspaceObserver {
         hasWaits = !waits.isEmpty();
         var retries = retriesOfWait.isEmpty() ? null : retriesOfWait.remove(wait);
         if (retries != null) {
-            retries.queues.forEach(this::retry);
+            retries.queues.forEach(this::scheduleRetry);
         }
     }
 
@@ -184,7 +184,7 @@ public final class KeyWaits implements KeyspaceObserver {
         }
         entry.isRemoved = true;
         entry.next = null;
-        queue.failingOnDeletionCount -= entry.wait.awaitedKeys().failsWithoutKey() ? 1 : 0;
+        queue.waitersFailingOnDeletion -= entry.wait.awaitedKeys().failsOnKeyDeletion() ? 1 : 0;
         entryCountBySlot.getAndDecrement(queue.slot);
         if (queue.first == null) {
             queueOfKey.remove(new NamedKey(queue.db, queue.key));
@@ -224,63 +224,63 @@ public final class KeyWaits implements KeyspaceObserver {
 
     /// Whether a client in the queue gets an error if the key is deleted.
     synchronized boolean failsOnDeletion(Queue queue) {
-        return queue.failingOnDeletionCount > 0;
+        return queue.waitersFailingOnDeletion > 0;
     }
 
     @Override
     public void onWrite(int database, Slice key, Event event) {
-        retry(database, key);
+        scheduleRetry(database, key);
     }
 
     @Override
     public void beforeRemoval(int database, Slice key, Removal cause) {
-        retry(database, key);
+        scheduleRetry(database, key);
     }
 
     @Override
     public void databaseEmptied(int database) {
-        retryAll(database);
+        scheduleRetriesForDb(database);
     }
 
     @Override
     public void databasesSwapped(int one, int other) {
-        retryAll(one);
-        retryAll(other);
+        scheduleRetriesForDb(one);
+        scheduleRetriesForDb(other);
     }
 
     @Override
     public void dataReplaced() {
-        retryAll(Keyspace.ALL_DATABASES);
+        scheduleRetriesForDb(Keyspace.ALL_DATABASES);
     }
 
     /// Schedules an attempt to serve the clients of a key, on the event loop of the first client. Used if the thread
     /// that changed the key cannot serve them itself.
-    private void retry(int db, Slice key) {
+    private void scheduleRetry(int db, Slice key) {
         if (hasWaits && hasWaitsInSlot(key.slot())) {
             var queue = findQueue(db, key);
             if (queue != null) {
-                retry(queue);
+                scheduleRetry(queue);
             }
         }
     }
 
-    void retryAll(int db) {
-        queuesOfDb(db).forEach(queue -> retry(queue));
+    void scheduleRetriesForDb(int db) {
+        queuesOfDb(db).forEach(queue -> scheduleRetry(queue));
     }
 
-    /// Like [#retry(int, Slice)].
-    void retry(Queue queue) {
+    /// Like [#scheduleRetry(int, Slice)].
+    void scheduleRetry(Queue queue) {
         var wait = addRetry(queue, false);
         if (wait != null) {
-            wait.session().connection().execute(() -> retryNext(wait));
+            wait.session().connection().execute(() -> retryNextQueue(wait));
         }
     }
 
-    /// Like [#retry(Queue)], after the event loop has served its other clients.
-    void retrySoon(Queue queue) {
+    /// Like [#scheduleRetry(Queue)], after the event loop has served its other clients.
+    void scheduleDelayedRetry(Queue queue) {
         var wait = addRetry(queue, true);
         if (wait != null) {
-            var _ = wait.session().connection().schedule(() -> retryNext(wait), 1);
+            var _ = wait.session().connection().schedule(() -> retryNextQueue(wait), 1);
         }
     }
 
@@ -299,7 +299,7 @@ public final class KeyWaits implements KeyspaceObserver {
         return needsTask ? entry.wait : null;
     }
 
-    private void retryNext(KeyWait wait) {
+    private void retryNextQueue(KeyWait wait) {
         var queue = pollRetry(wait);
         if (queue != null) {
             wait.retry(queue);
@@ -315,23 +315,23 @@ public final class KeyWaits implements KeyspaceObserver {
         if (retries.queues.size() == 1) {
             retriesOfWait.remove(wait);
         } else {
-            var _ = wait.session().connection().schedule(() -> retryNext(wait), 0);
+            var _ = wait.session().connection().schedule(() -> retryNextQueue(wait), 0);
         }
         return retries.queues.removeFirst();
     }
 
     /// Marks a queue for a later retry, and returns the task for that. The task is the same for all queues, so it keeps
     /// no queue whose clients have left.
-    Runnable postpone(Queue queue) {
-        queue.isPostponed = true;
+    Runnable postponeRetry(Queue queue) {
+        queue.isRetryPostponed = true;
         return retryPostponedTask;
     }
 
-    private void retryPostponed() {
+    private void retryPostponedQueues() {
         for (var queue : queuesOfDb(-1)) {
-            if (queue.isPostponed) {
-                queue.isPostponed = false;
-                retry(queue);
+            if (queue.isRetryPostponed) {
+                queue.isRetryPostponed = false;
+                scheduleRetry(queue);
             }
         }
     }
@@ -340,7 +340,7 @@ public final class KeyWaits implements KeyspaceObserver {
     /// clients that are blocked on keys.
     public void resumeAll() {
         redirectAll();
-        retryAll(-1);
+        scheduleRetriesForDb(-1);
     }
 
     /// Called when this node is no longer the master: clients that wait for keys get an error. In a cluster they
@@ -368,9 +368,9 @@ public final class KeyWaits implements KeyspaceObserver {
     }
 
     /// Number of keys with blocked clients that get an error if the key is deleted.
-    public synchronized long keyCountFailingOnDeletion() {
+    public synchronized long keysFailingWaitersOnDeletion() {
         return queueOfKey.values().stream()
-                .filter(queue -> queue.failingOnDeletionCount > 0)
+                .filter(queue -> queue.waitersFailingOnDeletion > 0)
                 .count();
     }
 

@@ -13,7 +13,7 @@ public final class LongCommands {
     private final ServingState state;
     private final Pauses pauses;
     private final Set<Running> runningCommands = new HashSet<>();
-    private final Set<Runnable> tasksAtNextEnd = new LinkedHashSet<>();
+    private final Set<Runnable> tasksAfterNextCommandEnds = new LinkedHashSet<>();
     private volatile boolean isAnyRunning;
     private volatile int overdueCount;
     private volatile boolean areAllSlotsHeld;
@@ -52,11 +52,11 @@ public final class LongCommands {
             synchronized (LongCommands.this) {
                 runningCommands.remove(this);
                 updateRestrictions();
-                tasks = List.copyOf(tasksAtNextEnd);
-                tasksAtNextEnd.clear();
+                tasks = List.copyOf(tasksAfterNextCommandEnds);
+                tasksAfterNextCommandEnds.clear();
             }
             tasks.forEach(Runnable::run);
-            pauses.wakeUnlessSlotIsHeld();
+            pauses.wakeWaitersOfFreeSlots();
         }
     }
 
@@ -66,10 +66,10 @@ public final class LongCommands {
     }
 
     /// Runs a task when the next slow command ends; at once if none is running. A task that is added twice runs once.
-    void runAfterNextEnd(Runnable task) {
+    void runAfterNextCommandEnds(Runnable task) {
         synchronized (this) {
             if (isAnyRunning) {
-                tasksAtNextEnd.add(task);
+                tasksAfterNextCommandEnds.add(task);
                 return;
             }
         }
@@ -119,7 +119,7 @@ public final class LongCommands {
 
     /// Wakes the clients that wait for locks which a slow command has released early, so that they try again.
     void wakeLockWaiters() {
-        pauses.wakeUnlessSlotIsHeld();
+        pauses.wakeWaitersOfFreeSlots();
     }
 
     /// See [Pauses#hasLockWaiters()].
@@ -139,6 +139,6 @@ public final class LongCommands {
 
     /// The error for a command that needs a lock of a slow command.
     CommandException lockConflictError() {
-        return isAnyOverdue() ? CommandException.BUSY : Route.RETRY_LATER;
+        return isAnyOverdue() ? CommandException.BUSY_SCRIPT : Route.RETRY_LATER;
     }
 }

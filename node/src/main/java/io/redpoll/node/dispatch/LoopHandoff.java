@@ -27,7 +27,7 @@ final class LoopHandoff {
 
     private @Nullable Dispatcher standbyDispatcher;
     private boolean isStandby;
-    private boolean hasNoLoop;
+    private boolean hasNoEventLoop;
 
     /// @param standbyFactory creates the second dispatcher, when it is first needed
     LoopHandoff(LongCommands longCommands, Supplier<Dispatcher> standbyFactory, HeldSlots heldSlots) {
@@ -37,8 +37,8 @@ final class LoopHandoff {
     }
 
     /// For the dispatcher of an [InternalClient]. Its slow commands only tell others not to wait for their locks.
-    void markWithoutLoop() {
-        hasNoLoop = true;
+    void markWithoutEventLoop() {
+        hasNoEventLoop = true;
     }
 
     /// Called before each command.
@@ -47,7 +47,7 @@ final class LoopHandoff {
     boolean prepareForCommand(Session session, Command next) {
         var transaction = session.transaction();
         boolean mayHandOff = (transaction != null && transaction.isOpen())
-                ? transaction.needsConnection() || next.name.equals("exec")
+                ? transaction.isBoundToConnection() || next.name.equals("exec")
                 : next.group() == Group.SCRIPTING;
         if (!mayHandOff) {
             return true;
@@ -57,10 +57,10 @@ final class LoopHandoff {
     }
 
     /// Hands the event loop off until [#endBatch()], if that is possible and has not happened yet.
-    void begin() {
-        if (longCommand == null && (hasNoLoop || connection.mayHandOffLoop())) {
+    void handOffIfPossible() {
+        if (longCommand == null && (hasNoEventLoop || connection.mayHandOffLoop())) {
             longCommand = longCommands.begin(heldSlots.holdsAll());
-            heldSlots.markLongHold();
+            heldSlots.markHeldBySlowCommand();
             connection.handOffLoop();
         }
     }
@@ -69,7 +69,7 @@ final class LoopHandoff {
     void endBatch() {
         var ended = longCommand;
         if (ended != null) {
-            heldSlots.clearLongHold();
+            heldSlots.unmarkHeldBySlowCommand();
             connection.takeLoopBack();
             longCommand = null;
             ended.end();
@@ -80,15 +80,15 @@ final class LoopHandoff {
         connection = DiscardingConnection.INSTANCE;
     }
 
-    boolean isActive() {
+    boolean isHandedOff() {
         return longCommand != null;
     }
 
-    /// The dispatcher that the event loop must use while the handoff [is active][#isActive()].
-    Dispatcher standby() {
+    /// The dispatcher that the event loop must use while the handoff [is active][#isHandedOff()].
+    Dispatcher standbyDispatcher() {
         if (standbyDispatcher == null) {
             standbyDispatcher = standbyFactory.get();
-            standbyDispatcher.handoff().isStandby = true;
+            standbyDispatcher.loopHandoff().isStandby = true;
         }
         return standbyDispatcher;
     }

@@ -11,7 +11,7 @@ final class MemoryBackPressure {
     private static final long WAIT_MS_MAX = 5_000;
 
     /// The clients of a cache expect no error, and a round of defragmentation visits every key.
-    private static final long CACHE_WAIT_MS_MAX = 60_000;
+    private static final long WAIT_WITH_EVICTION_MS_MAX = 60_000;
 
     /// Shared, so that the wait of a command does not begin again when it moves to a worker thread or back.
     private static final ShortageTimer SHORTAGE_TIMER = new ShortageTimer();
@@ -42,8 +42,8 @@ final class MemoryBackPressure {
     }
 
     /// Makes the current command start again soon, unless memory has been short for too long.
-    void holdBackUnlessTimedOut() {
-        if (shortageDurationMs < (evictionLimit.mayEvictAnyKey() ? CACHE_WAIT_MS_MAX : WAIT_MS_MAX)) {
+    void deferCommandUnlessTimedOut() {
+        if (shortageDurationMs < (evictionLimit.mayEvictAnyKey() ? WAIT_WITH_EVICTION_MS_MAX : WAIT_MS_MAX)) {
             throw Route.MEMORY_IS_SHORT;
         }
     }

@@ -18,7 +18,7 @@ import java.util.function.LongSupplier;
 /// If there is none, the only cost for a command is a call of [#hasMonitors()]. Commands of one event loop are shown
 /// in order; those of different loops in any order.
 public final class Monitors {
-    private static final char[] HEX = "0123456789abcdef".toCharArray();
+    private static final char[] HEX_DIGITS = "0123456789abcdef".toCharArray();
 
     private static final int ARGUMENT_BYTES_MAX = 16 * 1024;
     private static final int LINE_LENGTH_MAX = 256 * 1024;
@@ -44,7 +44,7 @@ public final class Monitors {
         session.subscriptions().setMonitor(true);
         sessions.add(session);
         hasMonitors = true;
-        session.onDisconnect(this, () -> {
+        session.addDisconnectTask(this, () -> {
             session.subscriptions().setMonitor(false);
             removeFormerMonitors();
         });
@@ -136,7 +136,7 @@ public final class Monitors {
                     if (next >= ' ' && next < 127) {
                         out.append((char) next);
                     } else {
-                        out.append("\\x").append(HEX[next >> 4]).append(HEX[next & 15]);
+                        out.append("\\x").append(HEX_DIGITS[next >> 4]).append(HEX_DIGITS[next & 15]);
                     }
                 }
             }

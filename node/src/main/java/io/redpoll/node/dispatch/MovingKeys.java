@@ -24,7 +24,7 @@ final class MovingKeys {
         this.keysInTransit = keysInTransit;
     }
 
-    void begin() {
+    void reset() {
         hasDistinctKeys = false;
         presentCount = 0;
         missingCount = 0;

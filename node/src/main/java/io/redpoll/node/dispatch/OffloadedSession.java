@@ -31,11 +31,11 @@ final class OffloadedSession {
             Session session,
             @Nullable Transaction transaction,
             int db,
-            int protocol,
+            int respVersion,
             boolean isReadonly,
             boolean isAsking,
             boolean isNoTouch,
-            boolean remembersReads) {
+            boolean tracksReadKeys) {
         static Client of(Session session) {
             var transaction = session.transaction();
             return new Client(
@@ -53,11 +53,11 @@ final class OffloadedSession {
     /// What the command replied, and what it changed in the client's session.
     ///
     /// @param bytes the reply, which the receiver must release; null if there is none
-    /// @param writtenPosition see [ReplyDependencies#writtenPosition()]; 0 if nothing was written
-    /// @param masterPeriod see [ReplyDependencies#takeReadMasterPeriod()]
+    /// @param writtenPosition see [ReplyDependencies#lastWritePosition()]; 0 if nothing was written
+    /// @param masterGeneration see [ReplyDependencies#getAndClearMasterPeriodOfRead()]
     /// @param db the selected database: a transaction may contain SELECT
     /// @param isReadonly see [ClientOptions#isReadonly()]: a transaction may contain READONLY
-    record Reply(@Nullable ByteBuf bytes, long writtenPosition, long masterPeriod, int db, boolean isReadonly) {
+    record Reply(@Nullable ByteBuf bytes, long writtenPosition, long masterGeneration, int db, boolean isReadonly) {
         void release() {
             if (bytes != null) {
                 bytes.release();
@@ -67,9 +67,9 @@ final class OffloadedSession {
 
     OffloadedSession(Dispatcher dispatcher) {
         this.dispatcher = dispatcher;
-        dispatcher.useOnWorkerThread();
+        dispatcher.configureForWorkerThread();
         session = Session.withoutClient(
-                Caller.CLIENT, DiscardingConnection.SCRIPT, new RespWriter(ByteBufAllocator.DEFAULT));
+                Caller.CLIENT, DiscardingConnection.FOR_SCRIPTS, new RespWriter(ByteBufAllocator.DEFAULT));
     }
 
     /// The size of the reply in progress. Safe for any thread; the value may be slightly out of date.
@@ -81,12 +81,12 @@ final class OffloadedSession {
     ///
     /// @param request the request in RESP; the caller keeps ownership
     /// @throws CommandException if the heap has no room for this many arguments; the command has not run then
-    Reply run(Client client, @Nullable CommandOrigin origin, ByteBuf request, int argumentCount) {
+    Reply runCommand(Client client, @Nullable CommandOrigin origin, ByteBuf request, int argumentCount) {
         if (!requests.tryClearAndReserve(1, argumentCount)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
-        parse(request);
-        session.delegation().markOffloadedFrom(client.session(), client.remembersReads());
+        parseRequest(request);
+        session.delegation().markOffloadedFrom(client.session(), client.tracksReadKeys());
         session.copyContextFrom(client.session());
         session.setTransaction(client.transaction());
         session.selectDb(client.db());
@@ -94,33 +94,33 @@ final class OffloadedSession {
         session.options().setAsking(client.isAsking());
         session.options().setNoTouch(client.isNoTouch());
         session.reply().truncate(0); // a command that failed because of a bug may have left its reply
-        session.reply().setProtocol(client.protocol());
-        session.replyDependencies().noteWrittenPosition(0);
-        dispatcher.origin(origin);
+        session.reply().setProtocol(client.respVersion());
+        session.replyDependencies().noteLastWritePosition(0);
+        dispatcher.setOrigin(origin);
         while (dispatcher.run(session, requests) == 0) {
             LockSupport.parkNanos(RETRY_NS); // held back: a hand-over or a pause
             session.wake();
         }
-        dispatcher.origin(null);
+        dispatcher.setOrigin(null);
         requests.shrink();
         dispatcher.releaseKeyPositions();
         dispatcher.releaseCachedBlocks();
         return new Reply(
                 session.reply().takeBuffer(),
-                session.replyDependencies().writtenPosition(),
-                session.replyDependencies().takeReadMasterPeriod(),
+                session.replyDependencies().lastWritePosition(),
+                session.replyDependencies().getAndClearMasterPeriodOfRead(),
                 session.db(),
                 session.options().isReadonly());
     }
 
     /// Serves the clients that are blocked on a key.
     void serveBlockedClients(KeyWaits.Queue queue) {
-        dispatcher.waker().disableDeferring();
+        dispatcher.waker().disableDeferredRetries();
         dispatcher.retryBlockedClients(queue, null);
         dispatcher.releaseCachedBlocks();
     }
 
-    private void parse(ByteBuf request) {
+    private void parseRequest(ByteBuf request) {
         reader.forgetIncompleteRequest();
         long from = request.memoryAddress() + request.readerIndex();
         reader.read(from, from + request.readableBytes(), requests, 1);

@@ -49,7 +49,7 @@ public final class Pauses {
     private final AtomicInteger wokenLockWaiterCount = new AtomicInteger();
     private volatile long lockWaiterWokenAtNs = System.nanoTime();
 
-    /// See [#wakeUps()].
+    /// See [#wakeUpCount()].
     private final AtomicInteger wakeUpCount = new AtomicInteger();
 
     private long clientPauseStartedAtNs;
@@ -64,15 +64,15 @@ public final class Pauses {
     }
 
     /// A number that changes whenever a reason to wait may have ended.
-    int wakeUps() {
+    int wakeUpCount() {
         return wakeUpCount.get();
     }
 
-    /// Blocks the session until [#end(int)]. It then continues with the request that was not run.
+    /// Blocks the session until [#endPause(int)]. It then continues with the request that was not run.
     ///
     /// @param slot the slot that a worker thread had locked, if that is why the request was not run; otherwise
     ///     [Frame#NO_SLOT]
-    /// @param wakeUpsBefore the result of [#wakeUps()] before the request was checked. If it has changed, the
+    /// @param wakeUpsBefore the result of [#wakeUpCount()] before the request was checked. If it has changed, the
     ///     session tries again at once, because it may have missed its wake-up.
     synchronized void pauseSession(Session session, int slot, int wakeUpsBefore) {
         removeWaiter(session);
@@ -107,12 +107,12 @@ public final class Pauses {
     }
 
     /// Begins to hold commands back. To wait for the commands in progress, lock and unlock each slot afterwards.
-    public void begin(int restriction) {
+    public void beginPause(int restriction) {
         state.restrict(restriction);
     }
 
     /// Lets the sessions continue. If another restriction still applies to a session, it waits again.
-    public void end(int restriction) {
+    public void endPause(int restriction) {
         if (state.is(restriction)) {
             state.liftRestrictions(restriction);
             wakeAll();
@@ -126,7 +126,7 @@ public final class Pauses {
     ///     time
     /// @param nowNs the current time of the monotonic clock
     public synchronized void pauseClients(long durationMs, boolean pausesAllCommands, long nowNs) {
-        if (durationMs > clientPauseLeftMs(nowNs)) {
+        if (durationMs > clientPauseRemainingMs(nowNs)) {
             clientPauseStartedAtNs = nowNs;
             clientPauseMs = durationMs;
         }
@@ -138,7 +138,7 @@ public final class Pauses {
     /// @param nowNs the current time of the monotonic clock
     /// @return the remaining milliseconds; 0 if the pause is over
     public synchronized long endClientPauseIfDue(long nowNs) {
-        long leftMs = clientPauseLeftMs(nowNs);
+        long leftMs = clientPauseRemainingMs(nowNs);
         if (leftMs > 0) {
             return leftMs;
         }
@@ -146,14 +146,14 @@ public final class Pauses {
         return 0;
     }
 
-    private long clientPauseLeftMs(long nowNs) {
+    private long clientPauseRemainingMs(long nowNs) {
         return clientPauseMs == 0 ? 0 : clientPauseMs - TimeUnit.NANOSECONDS.toMillis(nowNs - clientPauseStartedAtNs);
     }
 
     /// CLIENT UNPAUSE.
     public synchronized void unpauseClients() {
         clientPauseMs = 0;
-        end(CLIENT_PAUSE_MASK);
+        endPause(CLIENT_PAUSE_MASK);
     }
 
     /// Waits until commands are no longer held back by a hand-over.
@@ -172,7 +172,7 @@ public final class Pauses {
     }
 
     /// Called when a slow command has ended: wakes the clients that waited for its slots, so that they try again.
-    void wakeUnlessSlotIsHeld() {
+    void wakeWaitersOfFreeSlots() {
         wakeUpCount.incrementAndGet();
         wakeUnless(this::isHeldByLongCommand);
     }

@@ -24,7 +24,7 @@ final class Route {
 
     /// The client was redirected here, but according to this node's map the slot is not moving here. The map may be out
     /// of date, so the command is tried again soon. Never sent to a client.
-    static final CommandException MAP_IS_OLD = new CommandException("TRYAGAIN Held back");
+    static final CommandException CLUSTER_MAP_OUTDATED = new CommandException("TRYAGAIN Held back");
 
     /// MIGRATE is sending the key, which is frozen or was deleted, so the command is tried again soon: see
     /// [KeysInTransit]. Never sent to a client.
@@ -38,7 +38,7 @@ final class Route {
     static final CommandException LOCK_IS_TAKEN = new CommandException("TRYAGAIN Held back");
 
     /// How long a client that was redirected here by ASK waits for a newer map.
-    private static final long MAP_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long NEWER_MAP_WAIT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
     /// The restrictions with which the cluster counts as down.
     private static final int CLUSTER_DOWN_MASK = ServingState.SLOTS_UNCOVERED | ServingState.LEASE_EXPIRED;
@@ -46,16 +46,16 @@ final class Route {
     private Route() {}
 
     /// Whether a command must be tried again instead of answered.
-    static boolean isHeldBack(CommandException outcome) {
+    static boolean isRetrySignal(CommandException outcome) {
         return outcome == RETRY_LATER
-                || outcome == MAP_IS_OLD
+                || outcome == CLUSTER_MAP_OUTDATED
                 || outcome == KEY_IN_TRANSIT
                 || outcome == MEMORY_IS_SHORT
                 || outcome == LOCK_IS_TAKEN;
     }
 
-    /// Returns the redirect or the error for a command, or null if this node runs it. If [#isHeldBack] is true for the
-    /// result, the command must be tried again later.
+    /// Returns the redirect or the error for a command, or null if this node runs it. If [#isRetrySignal] is true
+    /// for the result, the command must be tried again later.
     static @Nullable CommandException checkSlot(int slot, Command command, Session session, ServingState state) {
         // Restrictions are read first, because other threads change the map and then lift a restriction.
         int restrictions = state.restrictions();
@@ -76,7 +76,7 @@ final class Route {
             return isReplica ? checkOnReplica(restrictions, slot, command, session, state, slots) : null;
         }
         return slots.isFrozen(slot)
-                ? checkFrozen(restrictions, session)
+                ? checkFrozenSlot(restrictions, session)
                 : redirectOrWait(slot, command, session, state, slots);
     }
 
@@ -85,14 +85,15 @@ final class Route {
     private static boolean belongsToThisShard(int slot, Command command, Session session, SlotMap slots) {
         return switch (slots.stateOf(slot)) {
             case OWNED, MIGRATING -> !slots.isFrozen(slot);
-            case IMPORTING -> slots.isMaster() && (isRedirected(command, session) || movesKeys(command, session));
+            case IMPORTING ->
+                slots.isMaster() && (isAskingRequest(command, session) || isKeyMigrationCommand(command, session));
             case IMPORTING_ATOMICALLY -> slots.isMaster() && session.caller() == Caller.INTERNAL;
             case MOVED_AWAY -> session.options().isLimitedToMovedSlots();
-            case FOREIGN -> slots.isMaster() && movesKeys(command, session);
+            case FOREIGN -> slots.isMaster() && isKeyMigrationCommand(command, session);
         };
     }
 
-    private static boolean isRedirected(Command command, Session session) {
+    private static boolean isAskingRequest(Command command, Session session) {
         return (session.options().isAsking() && !session.options().hasAwaitedClusterMap()) || command.has(Flag.ASKING);
     }
 
@@ -100,7 +101,7 @@ final class Route {
     private static @Nullable CommandException checkOnReplica(
             int restrictions, int slot, Command command, Session session, ServingState state, SlotMap slots) {
         if (slots.isFrozen(slot)) {
-            return checkFrozen(restrictions, session);
+            return checkFrozenSlot(restrictions, session);
         }
         // As in Redis, whose replicas serve the channels of their shard (cluster.c, getNodeByQuery).
         boolean suitsReplicas = command.has(Flag.PUBSUB) || (session.options().isReadonly() && command.isRead);
@@ -115,16 +116,16 @@ final class Route {
 
     /// A script that holds the slot's lock may continue, because the last copy begins only after it has ended. A script
     /// that does not hold it yet is refused when it tries to take it.
-    private static @Nullable CommandException checkFrozen(int restrictions, Session session) {
+    private static @Nullable CommandException checkFrozenSlot(int restrictions, Session session) {
         return session.caller() == Caller.SCRIPT ? null : frozenSlotOutcome(restrictions);
     }
 
     /// Redirects a command, unless the next map may bring its slot here.
     private static CommandException redirectOrWait(
             int slot, Command command, Session session, ServingState state, SlotMap slots) {
-        boolean mayBeOwnSoon =
-                shouldAwaitNewerMap(slot, command, session, slots) || shouldAwaitTransfer(slot, session, slots, state);
-        return mayBeOwnSoon ? MAP_IS_OLD : redirectToOwner(slot, slots, session, state);
+        boolean mayBeOwnSoon = shouldAwaitNewerMap(slot, command, session, slots)
+                || shouldAwaitSlotMigration(slot, session, slots, state);
+        return mayBeOwnSoon ? CLUSTER_MAP_OUTDATED : redirectToOwner(slot, slots, session, state);
     }
 
     /// The error for a command on keys or shard channels while the cluster is down; null if it may run. [Admission]
@@ -144,7 +145,7 @@ final class Route {
 
     /// The outcome of a command that needs a frozen slot.
     static CommandException frozenSlotOutcome(int restrictions) {
-        return (restrictions & ServingState.SLOTS_IN_DOUBT) == 0 ? RETRY_LATER : CommandException.SLOT_IN_DOUBT;
+        return (restrictions & ServingState.SLOTS_IN_DOUBT) == 0 ? RETRY_LATER : CommandException.SLOT_OWNER_UNKNOWN;
     }
 
     /// A client that has waited goes back to the owner when the slot begins to move here. Its redirect may be from
@@ -156,7 +157,7 @@ final class Route {
         if (!session.options().isAsking()
                 || !slots.isMaster()
                 || slots.stateOf(slot) == SlotState.IMPORTING
-                || System.nanoTime() - session.options().askedAtNs() >= MAP_WAIT_NS) {
+                || System.nanoTime() - session.options().askingReceivedAtNs() >= NEWER_MAP_WAIT_NS) {
             return false;
         }
         session.options().markClusterMapAwaited();
@@ -164,14 +165,14 @@ final class Route {
     }
 
     /// A script cannot wait, because it may have written already.
-    private static boolean shouldAwaitTransfer(int slot, Session session, SlotMap slots, ServingState state) {
+    private static boolean shouldAwaitSlotMigration(int slot, Session session, SlotMap slots, ServingState state) {
         return slots.stateOf(slot) == SlotState.IMPORTING_ATOMICALLY
                 && state.isAwaitingTransferredSlots()
                 && session.caller() == Caller.CLIENT;
     }
 
     /// Whether the command is MIGRATE or one of its internal commands. These work on the keys that are on this node.
-    static boolean movesKeys(Command command, Session session) {
+    static boolean isKeyMigrationCommand(Command command, Session session) {
         return command.name.equals("migrate") || (session.caller() == Caller.INTERNAL && !command.has(Flag.GROWS));
     }
 
@@ -199,13 +200,13 @@ final class Route {
             SlotMap slots,
             int presentCount,
             int missingCount) {
-        if (missingCount == 0 || !command.usesKeys() || movesKeys(command, session)) {
+        if (missingCount == 0 || !command.usesKeys() || isKeyMigrationCommand(command, session)) {
             return null;
         }
         if (slots.stateOf(slot).isImporting()) {
             return presentCount + missingCount > 1 ? CommandException.TRY_AGAIN : null;
         }
-        if (isReturningKey(command, session) && !state.isMovingSlotEmpty(slot)) {
+        if (isKeyMigratedBackToOwner(command, session) && !state.isMovingSlotEmpty(slot)) {
             return null;
         }
         return presentCount > 0 ? CommandException.TRY_AGAIN : askRedirect(slot, session, state, slots);
@@ -213,7 +214,7 @@ final class Route {
 
     /// Whether another node's MIGRATE brings a key back to the owner of a moving slot, as `redis-cli --cluster fix`
     /// does.
-    private static boolean isReturningKey(Command command, Session session) {
+    private static boolean isKeyMigratedBackToOwner(Command command, Session session) {
         return command.has(Flag.ASKING) && !session.isInMulti() && !session.isScriptSession();
     }
 
@@ -255,7 +256,7 @@ final class Route {
         int others =
                 restrictions & ~ServingState.LONG_COMMAND; // a command that loads a library is a long command itself
         if (others == (ServingState.CLUSTER_MODE | ServingState.REPLICA)
-                && isLibraryForNewNode(command, state, journal)) {
+                && isFunctionCommandOnNewNode(command, state, journal)) {
             return null;
         }
         if ((restrictions & (ServingState.ANY_WRITE_PAUSE | ServingState.BETWEEN_MASTERS)) != 0) {
@@ -276,7 +277,7 @@ final class Route {
     ///
     /// A forgotten node is not new. It would write in the epoch of its former master, whose own records it would
     /// then skip.
-    private static boolean isLibraryForNewNode(Command command, ServingState state, Journal journal) {
+    private static boolean isFunctionCommandOnNewNode(Command command, ServingState state, Journal journal) {
         var now = state.slotMap();
         return command.name.startsWith("function|")
                 && now.shardOfNode(now.ownNodeId()) == null

@@ -22,7 +22,7 @@ final class Router {
 
     /// The serial number of the map that was used to route the batch's commands. If it has changed since, a command
     /// is routed again when its slot is locked.
-    private long mapSerial;
+    private long batchSlotMapId;
 
     Router(
             ServingState state,
@@ -38,7 +38,7 @@ final class Router {
     }
 
     void beginBatch() {
-        mapSerial = state.slotMap().instanceId();
+        batchSlotMapId = state.slotMap().instanceId();
     }
 
     /// The keys that [#addKeySlots] has found last.
@@ -51,13 +51,13 @@ final class Router {
         requireKeysNotFrozen(call);
         heldSlots.lockOnly(slot);
         requireStillMaster(slot, call.command(), call.session());
-        if (mayHaveMoved(slot)) {
+        if (maySlotHaveMoved(slot)) {
             requireKeysOnThisNode(call.command(), call, call.session());
         }
     }
 
     /// Routes a command with several keys and locks their slots, after [#addKeySlots].
-    void routeAndLockAdded(Call call) {
+    void routeAndLockAddedSlots(Call call) {
         var command = call.command();
         var session = call.session();
         routeAddedSlots(command, session);
@@ -76,7 +76,7 @@ final class Router {
 
     private void rerouteIfKeysMayHaveMoved(Call call) {
         if (keyPositions.count() > 0
-                && mayHaveMoved(call.at(keyPositions.positionOf(0)).slot())) {
+                && maySlotHaveMoved(call.at(keyPositions.positionOf(0)).slot())) {
             requireKeysOnThisNode(call.command(), call, call.session());
         }
     }
@@ -85,7 +85,7 @@ final class Router {
     void lockAll(Call call) {
         heldSlots.lockAll();
         requireStillMaster(Frame.NO_SLOT, call.command(), call.session());
-        requireNothingFrozen();
+        requireNoFrozenSlots();
     }
 
     /// Locks the slots that were added, or all slots if the command may use keys in other slots.
@@ -93,7 +93,7 @@ final class Router {
         if (command.usesUndeclaredKeys && !state.isClusterEnabled()) {
             heldSlots.lockAll();
         } else {
-            heldSlots.lockAdded();
+            heldSlots.lockAddedSlots();
         }
     }
 
@@ -143,7 +143,7 @@ final class Router {
 
     /// Holds the command back if any slot is frozen. Called with all locks held, before a command that may change any
     /// key.
-    void requireNothingFrozen() {
+    void requireNoFrozenSlots() {
         int restrictions = state.restrictions();
         if ((restrictions & (ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) != 0) {
             heldSlots.release();
@@ -161,7 +161,7 @@ final class Router {
 
     private boolean writesFrozenKey(Call call) {
         var command = call.command();
-        if (!command.mayWrite(call) || Route.movesKeys(command, call.session())) {
+        if (!command.mayWrite(call) || Route.isKeyMigrationCommand(command, call.session())) {
             return false;
         }
         command.findKeys(call, keyPositions);
@@ -176,12 +176,12 @@ final class Router {
     /// Whether a command must be routed again now that its slot is locked. That is the case if the slot's keys are
     /// moving, if the map has changed since routing, or if this node has stepped down and the map does not show it
     /// yet.
-    boolean mayHaveMoved(int slot) {
+    boolean maySlotHaveMoved(int slot) {
         if (!state.isClusterEnabled()) {
             return false;
         }
         var slots = state.slotMap();
-        return slots.instanceId() != mapSerial
+        return slots.instanceId() != batchSlotMapId
                 || !slots.isOwnedAndStable(slot)
                 || (state.is(ServingState.REPLICA) && slots.isMaster());
     }
@@ -189,7 +189,7 @@ final class Router {
     /// Routes a command again with its slot locked. If the slot's keys are moving, the route depends on which keys are
     /// here.
     private void requireKeysOnThisNode(Command command, Call call, Session session) {
-        movingKeys.begin();
+        movingKeys.reset();
         movingKeys.add(call);
         requireKeysOnThisNode(movingKeys, command, session);
     }

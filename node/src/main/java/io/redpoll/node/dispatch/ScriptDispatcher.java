@@ -46,7 +46,7 @@ final class ScriptDispatcher implements ScriptCalls {
     private final CommandTimer timer;
     private final Counters counters;
     private final LongCommands longCommands;
-    private final AtomicBoolean scriptsMayDebug;
+    private final AtomicBoolean mayScriptsRunDebug;
     private final CommandFinder commandFinder;
     private final ServingState state;
     private final HeldSlots heldSlots;
@@ -62,18 +62,18 @@ final class ScriptDispatcher implements ScriptCalls {
     private Bounds bounds = NO_SCRIPT_BOUNDS;
     private final BitSet declaredSlots = new BitSet();
     private int restrictionsAtStart;
-    private boolean hasRoom;
-    private long startedNs;
+    private boolean hasMemoryForWrites;
+    private long startedAtNs;
     private final AtomicReference<Writes> writeState = new AtomicReference<>(Writes.ALLOWED);
 
     /// Whether a write has run. Unlike in [#writeState], one that may still move to a worker thread does not
     /// count.
     private boolean hasWritten;
     private boolean hasPublished;
-    private boolean scriptMayMove;
-    private boolean staysWithinKeys;
-    private boolean isPropagated;
-    private int clusterSlot;
+    private boolean mayMoveToWorker;
+    private boolean usedOnlyDeclaredKeys;
+    private boolean propagatesWrites;
+    private int firstUsedSlot;
 
     /// Set if writes were stopped before the script had their locks. It lasts until the script ends.
     private @Nullable CommandException writeRefusalError;
@@ -85,7 +85,7 @@ final class ScriptDispatcher implements ScriptCalls {
             CommandTable table,
             Counters counters,
             LongCommands longCommands,
-            AtomicBoolean scriptsMayDebug,
+            AtomicBoolean mayScriptsRunDebug,
             Access access,
             HeldSlots heldSlots,
             Router router,
@@ -94,7 +94,7 @@ final class ScriptDispatcher implements ScriptCalls {
         this.timer = timer;
         this.counters = counters;
         this.longCommands = longCommands;
-        this.scriptsMayDebug = scriptsMayDebug;
+        this.mayScriptsRunDebug = mayScriptsRunDebug;
         this.commandFinder = new CommandFinder(table, false);
         this.state = state;
         this.access = access;
@@ -103,38 +103,38 @@ final class ScriptDispatcher implements ScriptCalls {
         this.handoff = handoff;
         this.session = Session.forScripts(
                 new RespWriter(ByteBufAllocator.DEFAULT),
-                () -> scriptMayMove && mayRestart(),
+                () -> mayMoveToWorker && mayRestart(),
                 access::tryMakeRoomForMasterData);
     }
 
     /// Begins a script. Its time is measured from now on. Either the locks of its declared keys or all locks are held.
     ///
     /// @param hasEnoughMemory whether there is memory for writes
-    void begin(Call newScriptCall, Bounds newBounds, boolean hasEnoughMemory) {
+    void beginScript(Call newScriptCall, Bounds newBounds, boolean hasEnoughMemory) {
         scriptCall = newScriptCall;
         bounds = newBounds;
-        hasRoom = hasEnoughMemory;
-        startedNs = timer.measurementStartNs();
+        hasMemoryForWrites = hasEnoughMemory;
+        startedAtNs = timer.measurementStartNs();
         restrictionsAtStart = isFromMaster() ? 0 : state.restrictions();
         writeRefusalError = null;
         writeState.setRelease(Writes.ALLOWED);
         hasWritten = false;
         hasPublished = false;
-        staysWithinKeys = true;
-        isPropagated = true;
+        usedOnlyDeclaredKeys = true;
+        propagatesWrites = true;
         declaredSlots.clear();
         newScriptCall.command().findKeys(newScriptCall, keyPositions);
         for (int i = 0; i < keyPositions.count(); i++) {
             declaredSlots.set(newScriptCall.at(keyPositions.positionOf(i)).slot());
         }
-        clusterSlot = keyPositions.count() > 0
+        firstUsedSlot = keyPositions.count() > 0
                 ? newScriptCall.at(keyPositions.positionOf(0)).slot()
                 : -1;
-        scriptMayMove = newScriptCall.mayMoveToWorker();
+        mayMoveToWorker = newScriptCall.mayMoveToWorker();
         session.copyContextFrom(newScriptCall.session());
         session.delegation().chargeRepliesTo(newScriptCall.session());
         session.reply().setProtocol(2);
-        session.replyDependencies().noteWrittenPosition(0);
+        session.replyDependencies().noteLastWritePosition(0);
     }
 
     private boolean isFromMaster() {
@@ -163,22 +163,22 @@ final class ScriptDispatcher implements ScriptCalls {
 
     @Override
     public void setPropagating(boolean isEnabled) {
-        isPropagated = isEnabled;
+        propagatesWrites = isEnabled;
     }
 
     @Override
     public boolean usedOnlyDeclaredKeys() {
-        return staysWithinKeys;
+        return usedOnlyDeclaredKeys;
     }
 
     @Override
     public long startedAtNs() {
-        return startedNs;
+        return startedAtNs;
     }
 
     @Override
     public long elapsedNs() {
-        return timer.restartMeasurement() - startedNs;
+        return timer.restartMeasurement() - startedAtNs;
     }
 
     @Override
@@ -198,7 +198,7 @@ final class ScriptDispatcher implements ScriptCalls {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
         var current = reusableCallFor(command);
-        current.begin(session, command, arguments, count);
+        current.resetForArguments(session, command, arguments, count);
         return Authorization.mayRun(current);
     }
 
@@ -209,16 +209,16 @@ final class ScriptDispatcher implements ScriptCalls {
             throw CommandException.SCRIPT_UNKNOWN_COMMAND;
         }
         boolean isExempt =
-                scriptsMayDebug.get() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
+                mayScriptsRunDebug.get() && command.name.equals("debug") && count > 1 && arguments[1].is("PROTOCOL");
         var refused = Admission.checkScriptCommand(
-                command, count, bounds, restrictionsAtStart, hasRoom || hasWritten, isExempt);
+                command, count, bounds, restrictionsAtStart, hasMemoryForWrites || hasWritten, isExempt);
         if (refused != null) {
             timer.countRejection(command);
             throw refused;
         }
         var current = reusableCallFor(command);
-        current.begin(session, command, arguments, count);
-        if (!isPropagated) {
+        current.resetForArguments(session, command, arguments, count);
+        if (!propagatesWrites) {
             current.journalNothing();
         }
         var forbidden = Admission.checkPermissions(current, Authorization.Context.LUA);
@@ -231,7 +231,7 @@ final class ScriptDispatcher implements ScriptCalls {
             requireLocks(command, current);
         } finally { // the script may catch the error, and keeps the lock
             if (!hadLock && heldSlots.holdsAny() && !isFromMaster()) {
-                checkAfterFirstLock();
+                checkWritesAfterFirstLock();
             }
         }
         if (command.isWrite && writeRefusalError != null) {
@@ -246,7 +246,8 @@ final class ScriptDispatcher implements ScriptCalls {
         try {
             dispatcher.runInScript(session, command, current, Dispatcher.slotOf(command, current));
         } catch (CommandException e) {
-            hasWritten |= command.isWrite && (access.changeCount() > 0 || e == CommandException.REPLY_ABOVE_LIMIT);
+            hasWritten |=
+                    command.isWrite && (access.changeCount() > 0 || e == CommandException.REPLY_EXCEEDS_OUTPUT_LIMIT);
             throw e;
         }
         if (command.isRead) {
@@ -259,10 +260,10 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
-    private void checkAfterFirstLock() {
+    private void checkWritesAfterFirstLock() {
         if (state.is(ServingState.REPLICA)) {
             writeRefusalError = CommandException.READ_ONLY;
-        } else if (state.is(Admission.CHANGES_STOPPED_MASK | ServingState.BETWEEN_MASTERS)) {
+        } else if (state.is(Admission.WRITES_STOPPED_MASK | ServingState.BETWEEN_MASTERS)) {
             writeRefusalError = CommandException.SCRIPT_WRITES_STOPPED;
         }
     }
@@ -300,11 +301,11 @@ final class ScriptDispatcher implements ScriptCalls {
             var key = current.at(keyPositions.positionOf(i));
             int slot = key.slot();
             requireServedHere(slot, command);
-            staysWithinKeys &= declaredSlots.get(slot);
+            usedOnlyDeclaredKeys &= declaredSlots.get(slot);
             if (!heldSlots.holds(slot)) {
                 lockUndeclaredSlot(slot, command);
             }
-            if (router.mayHaveMoved(slot)) {
+            if (router.maySlotHaveMoved(slot)) {
                 requireKeyOnThisNode(key, command);
             }
         }
@@ -326,7 +327,7 @@ final class ScriptDispatcher implements ScriptCalls {
     }
 
     private void lockAllSlots() {
-        staysWithinKeys = false;
+        usedOnlyDeclaredKeys = false;
         if (heldSlots.holdsAll()) {
             return;
         }
@@ -334,12 +335,12 @@ final class ScriptDispatcher implements ScriptCalls {
             throw UndeclaredKeyException.INSTANCE;
         }
         handOffLoopBeforeWaiting();
-        if (!heldSlots.tryLockRemaining(EXTRA_LOCK_TIMEOUT_NS)) {
-            throw CommandException.SCRIPT_LACKS_LOCKS;
+        if (!heldSlots.tryLockAllOtherSlots(EXTRA_LOCK_TIMEOUT_NS)) {
+            throw CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
         }
         access.setHoldsAllLocks(true); // until the script ends
         if (state.is(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) {
-            writeRefusalError = CommandException.SCRIPT_LACKS_LOCKS;
+            writeRefusalError = CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
             throw writeRefusalError; // another node may have the final copy of some keys
         }
     }
@@ -349,15 +350,15 @@ final class ScriptDispatcher implements ScriptCalls {
             throw UndeclaredKeyException.INSTANCE;
         }
         handOffLoopBeforeWaiting();
-        if (!heldSlots.tryLockOneMore(slot, EXTRA_LOCK_TIMEOUT_NS, () -> stillServesSlot(slot, command))) {
-            throw CommandException.SCRIPT_LACKS_LOCKS;
+        if (!heldSlots.tryLockExtraSlot(slot, EXTRA_LOCK_TIMEOUT_NS, () -> stillServesSlot(slot, command))) {
+            throw CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
         }
     }
 
     /// Hands the event loop off if the script may have to wait for the lock of a slow command.
     private void handOffLoopBeforeWaiting() {
         if (longCommands.isAnyRunning()) {
-            handoff.begin();
+            handoff.handOffIfPossible();
         }
     }
 
@@ -371,7 +372,7 @@ final class ScriptDispatcher implements ScriptCalls {
     /// While a slot is moving, a script may use its declared keys, which were checked before it began, and other keys
     /// only if they are on this node.
     private void requireKeyOnThisNode(Slice key, Command command) {
-        if (isDeclared(key)) {
+        if (isDeclaredKey(key)) {
             return;
         }
         var slots = state.slotMap();
@@ -382,7 +383,7 @@ final class ScriptDispatcher implements ScriptCalls {
         }
     }
 
-    private boolean isDeclared(Slice key) {
+    private boolean isDeclaredKey(Slice key) {
         var script = scriptCall;
         if (script == null) {
             return false;
@@ -407,9 +408,9 @@ final class ScriptDispatcher implements ScriptCalls {
         if (down != null) {
             throw down;
         }
-        if (clusterSlot == -1) {
-            clusterSlot = slot;
-        } else if (slot != clusterSlot && !bounds.flags().allowCrossSlotKeys()) {
+        if (firstUsedSlot == -1) {
+            firstUsedSlot = slot;
+        } else if (slot != firstUsedSlot && !bounds.flags().allowCrossSlotKeys()) {
             throw CommandException.SCRIPT_CROSS_SLOT;
         }
     }

@@ -32,7 +32,7 @@ final class SessionWatches {
         // Looked up before the key is watched: an expired key is removed now, which does not count as a change.
         long expiresAt = access.keys().expiresAt(key);
         if (transaction.watchedKeyCount() == 0) {
-            transaction.setWatchedMapVersion(state.slotMap().version());
+            transaction.setClusterMapVersionAtWatch(state.slotMap().version());
         }
         watches.watch(transaction, session.db(), key);
         if (expiresAt >= 0) {
@@ -70,10 +70,10 @@ final class SessionWatches {
     }
 
     /// Whether a watched key may have changed on another node, because its slot moves or has moved there.
-    boolean hasLostWatchedKey(Transaction transaction) {
+    boolean mayWatchedKeyHaveMoved(Transaction transaction) {
         var slots = state.slotMap();
         return transaction.watchedKeyCount() > 0
-                && transaction.watchedMapVersion() != slots.version()
+                && transaction.clusterMapVersionAtWatch() != slots.version()
                 && watches.anyWatchedKeyMatches(
                         transaction, (database, key) -> mayHaveChangedElsewhere(slots, database, key));
     }

@@ -98,16 +98,16 @@ final class TransactionDispatcher {
         }
         transaction.noteQueuedCommand(command, command.mayWrite(commandCall));
         if (requests.isInline(request)) {
-            transaction.add(ByteBufAllocator.DEFAULT, commandCall);
+            transaction.queueRequest(ByteBufAllocator.DEFAULT, commandCall);
         } else {
             long start = requests.startAddress(request);
             int length = (int) (requests.endAddress(request) - start);
             try (queueReservation) {
                 if (session.caller() == Caller.CLIENT
-                        && !queueReservation.tryReserveNextStep(transaction.growthBytes(length))) {
+                        && !queueReservation.tryReserveNextStep(transaction.queueGrowthBytesFor(length))) {
                     throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
-                transaction.add(ByteBufAllocator.DEFAULT, start, length, commandCall.count());
+                transaction.queueRequest(ByteBufAllocator.DEFAULT, start, length, commandCall.count());
             }
         }
         if (command.name.equals("select") && commandCall.at(1).isLong()) {
@@ -117,7 +117,7 @@ final class TransactionDispatcher {
     }
 
     /// Runs what was queued, and replies with the array of replies; nil if a watched key was changed.
-    void run(Session session) {
+    void runTransaction(Session session) {
         var transaction = session.transaction();
         if (transaction == null || !transaction.isOpen()) {
             throw CommandException.EXEC_WITHOUT_MULTI;
@@ -133,7 +133,7 @@ final class TransactionDispatcher {
         if (isMovable && handoff.isStandby()) {
             moveOffEventLoop(transaction); // it may take longer than estimated
         }
-        if (isMovable && STEPS_PER_ARGUMENT * transaction.commandCount() > Call.STEPS_ON_LOOP_MAX) {
+        if (isMovable && STEPS_PER_ARGUMENT * transaction.commandCount() > Call.EVENT_LOOP_WORK_MAX) {
             moveOffEventLoop(transaction); // first, because it takes long to read as many commands
         }
         if (!queuedRequests.tryClearAndReserve(transaction.commandCount(), transaction.argumentCount())) {
@@ -160,7 +160,7 @@ final class TransactionDispatcher {
             dispatcher.refreshTimeAfterLocking();
             long nowMs = dispatcher.nowMs();
             if (transaction.hasWatchedKeyChanged(nowMs)
-                    || sessionWatches.hasLostWatchedKey(transaction.watchingTransaction())) {
+                    || sessionWatches.mayWatchedKeyHaveMoved(transaction.watchingTransaction())) {
                 session.reply().nilArray();
             } else {
                 if (isMovable && isTooSlowForLoop(session, transaction.queueBytes(), nowMs)) {
@@ -170,7 +170,7 @@ final class TransactionDispatcher {
                 dispatcher.serveBlockedClients();
             }
         } catch (CommandException e) {
-            runsAgain = Route.isHeldBack(e);
+            runsAgain = Route.isRetrySignal(e);
             throw e;
         } catch (OffloadException e) {
             runsAgain = true;
@@ -188,18 +188,18 @@ final class TransactionDispatcher {
 
     /// Restarts a slow transaction on a worker thread or, if it needs its connection, hands the event loop off.
     private void moveOffEventLoop(Transaction transaction) {
-        if (!transaction.needsConnection()) {
+        if (!transaction.isBoundToConnection()) {
             throw OffloadException.INSTANCE;
         }
         if (handoff.isStandby()) {
             throw Route.RETRY_LATER;
         }
-        handoff.begin();
+        handoff.handOffIfPossible();
     }
 
     /// Takes the locks of all queued and watched keys, or all locks if a command uses other keys as well.
     private void lockTransactionSlots(Session session, Transaction transaction) {
-        heldSlots.begin();
+        heldSlots.beginSlotSet();
         boolean needsAllSlots = false;
         boolean mayReplicate = false;
         @Nullable Command write = null;
@@ -221,10 +221,10 @@ final class TransactionDispatcher {
         if (needsAllSlots) {
             heldSlots.lockAll();
             access.setHoldsAllLocks(true);
-            router.requireNothingFrozen();
+            router.requireNoFrozenSlots();
         } else {
             sessionWatches.addWatchedSlots(transaction.watchingTransaction());
-            heldSlots.lockAdded();
+            heldSlots.lockAddedSlots();
         }
         if (mayReplicate && state.is(ServingState.ANY_WRITE_PAUSE)) {
             // As for a write: the thread that stops writes takes and releases each lock afterwards.
@@ -233,7 +233,7 @@ final class TransactionDispatcher {
         if (write != null) {
             router.requireStillMaster(slot, write, session);
         }
-        if (slot != Frame.NO_SLOT && router.mayHaveMoved(slot)) {
+        if (slot != Frame.NO_SLOT && router.maySlotHaveMoved(slot)) {
             requireKeysOnThisNode(session, write);
         }
     }
@@ -243,7 +243,7 @@ final class TransactionDispatcher {
     ///
     /// @param write one of the transaction's write commands; null if it has none
     private void requireKeysOnThisNode(Session session, @Nullable Command write) {
-        movingKeys.begin();
+        movingKeys.reset();
         @Nullable Command last = write;
         for (int i = 0; i < queuedRequests.count(); i++) {
             var command = dispatcher.commandOf(session, queuedRequests, i);
@@ -264,7 +264,7 @@ final class TransactionDispatcher {
     private boolean isTooSlowForLoop(Session session, int bytes, long nowMs) {
         access.beginCommand(session.db(), nowMs);
         long steps = bytes / BYTES_PER_STEP;
-        for (int i = 0; i < queuedRequests.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
+        for (int i = 0; i < queuedRequests.count() && steps <= Call.EVENT_LOOP_WORK_MAX; i++) {
             var command = dispatcher.commandOf(session, queuedRequests, i);
             if (command.group() == Group.SCRIPTING) {
                 return true;
@@ -273,7 +273,7 @@ final class TransactionDispatcher {
             steps += STEPS_PER_ARGUMENT * queuedCall.count() + estimateSteps(command, queuedCall);
             steps += notifications.matchingSteps(queuedCall);
         }
-        return steps > Call.STEPS_ON_LOOP_MAX;
+        return steps > Call.EVENT_LOOP_WORK_MAX;
     }
 
     /// Estimates the work of a command, in steps. A command without the flag FAST counts as if it read all
@@ -288,7 +288,7 @@ final class TransactionDispatcher {
         }
         long steps = 0;
         command.findKeys(queuedCall, keyPositions);
-        for (int i = 0; i < keyPositions.count() && steps <= Call.STEPS_ON_LOOP_MAX; i++) {
+        for (int i = 0; i < keyPositions.count() && steps <= Call.EVENT_LOOP_WORK_MAX; i++) {
             var key = queuedCall.at(keyPositions.positionOf(i));
             if (!command.has(Flag.FAST) || access.keys().type(key) == Type.STRING) {
                 steps += access.keys().estimateReadWork(key);
@@ -298,7 +298,7 @@ final class TransactionDispatcher {
             }
         }
         return steps
-                + stepsForRepeatedElements(command, queuedCall)
+                + stepsForNegativeCount(command, queuedCall)
                 + zeroFilledBytesMax(command, queuedCall) / BYTES_PER_STEP;
     }
 
@@ -321,7 +321,7 @@ final class TransactionDispatcher {
     }
 
     /// The work for the elements that a command like SRANDMEMBER returns because of a negative count.
-    private static long stepsForRepeatedElements(Command command, Call queuedCall) {
+    private static long stepsForNegativeCount(Command command, Call queuedCall) {
         boolean mayRepeat = command.isRead && command.syntax().takesCount() && queuedCall.count() > 2;
         return mayRepeat && queuedCall.at(2).isLong()
                 ? STEPS_PER_ARGUMENT * Math.clamp(-queuedCall.at(2).toLong(), 0, Integer.MAX_VALUE)
@@ -353,36 +353,39 @@ final class TransactionDispatcher {
             current = dispatcher.newCall(session, command);
             innerCall = current;
         }
-        current.begin(session, command, queuedRequests, request);
+        current.resetForRequest(session, command, queuedRequests, request);
         return current;
     }
 
     private void runLocked(Session session) {
         int replyStart = session.reply().size();
-        int refusals = session.replyLimit().refusalCount();
+        int refusals = session.replyLimit().limitDisconnectionCount();
         session.reply().array(queuedRequests.count());
-        dispatcher.beginGroup();
+        dispatcher.beginTransactionOrScript();
         long entered = timer.enterNested();
         long beganNs = timer.measurementStartNs();
         try {
             for (int i = 0; i < queuedRequests.count(); i++) {
                 long elapsedNs = timer.measurementStartNs() - beganNs;
                 if (elapsedNs > LoopLimits.TRANSACTION_NS_MAX) {
-                    handoff.begin();
+                    handoff.handOffIfPossible();
                 }
                 runQueuedCommand(session, i, elapsedNs);
-                if (session.replyLimit().refusalCount() != refusals) {
+                if (session.replyLimit().limitDisconnectionCount() != refusals) {
                     session.reply().truncate(replyStart); // the client is closed, but all its commands must run
                 }
             }
-            if (session.replyLimit().refusalCount() != refusals && session.isOffloaded()) {
-                session.delegation().client().connection().close(); // it is still open if only the process had no room
+            if (session.replyLimit().limitDisconnectionCount() != refusals && session.isOffloaded()) {
+                session.delegation()
+                        .clientSession()
+                        .connection()
+                        .close(); // it is still open if only the process had no room
             }
         } finally {
             timer.leaveNested(entered, innerCall);
-            long position = journaller.endGroup();
+            long position = journaller.endTransaction();
             if (position > 0) {
-                session.replyDependencies().noteWrittenPosition(position);
+                session.replyDependencies().noteLastWritePosition(position);
             }
         }
     }
@@ -401,7 +404,7 @@ final class TransactionDispatcher {
             if (elapsedNs > CLUSTER_CHANGES_NS_MAX && command.has(Flag.CHANGES_CLUSTER)) {
                 throw CommandException.error("skipped, because the transaction has waited too long for other nodes");
             }
-            dispatcher.runQueued(session, command, current, queuedRequests, index);
+            dispatcher.runQueuedCommand(session, command, current, queuedRequests, index);
         } catch (CommandException e) {
             failed = dispatcher.replyWithError(session, command, replyStart, e);
         }

@@ -35,15 +35,15 @@ final class Workers implements Offloader, AutoCloseable {
     /// The limits for queued commands whose clients have left, and which therefore count towards no other limit.
     private static final int ABANDONED_TASKS_MAX = 64;
 
-    private static final int ABANDONED_BYTES_MAX = 8 << 20;
+    private static final int ABANDONED_TASK_BYTES_MAX = 8 << 20;
 
     /// With more bytes of replies that wait for their event loops, and little free memory, no further command begins.
-    private static final int UNDELIVERED_BYTES_MAX = 2 << 20;
+    private static final int UNDELIVERED_REPLY_BYTES_MAX = 2 << 20;
 
     private static final long DELIVERY_POLL_NS = 1_000_000;
 
     private final LongCommands longCommands;
-    private final AtomicLong undeliveredBytes = new AtomicLong();
+    private final AtomicLong undeliveredReplyBytes = new AtomicLong();
     private final ThreadLocal<OffloadedSession> offloadedSessions;
     private final BlockingQueue<Runnable> queuedTasks = new LinkedBlockingQueue<>();
     private final ExecutorService workerExecutor = new ThreadPoolExecutor(
@@ -55,7 +55,7 @@ final class Workers implements Offloader, AutoCloseable {
             Thread.ofPlatform().name("worker-", 0).daemon().factory());
 
     /// Serves blocked clients whose commands are slow. They do not queue behind other commands.
-    private final ExecutorService wakerExecutor = Executors.newSingleThreadExecutor(
+    private final ExecutorService blockedClientExecutor = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("waker").daemon().factory());
 
     private final AtomicBoolean isWakerScheduled = new AtomicBoolean();
@@ -66,7 +66,7 @@ final class Workers implements Offloader, AutoCloseable {
         this.waits = waits;
         this.longCommands = longCommands;
         this.offloadedSessions = ThreadLocal.withInitial(() -> new OffloadedSession(dispatcherFactory.get()));
-        longCommands.setOverdueListener(this::refuseQueuedIfAllOverdue);
+        longCommands.setOverdueListener(this::replyBusyIfAllWorkersOverdue);
     }
 
     @Override
@@ -81,18 +81,18 @@ final class Workers implements Offloader, AutoCloseable {
         var pending = new PendingCommand(session, from, keptBytes, atEnd);
         session.beginWait(pending);
         workerExecutor.execute(new Task(call.command(), client, request, arguments, pending));
-        refuseQueuedIfAllOverdue();
+        replyBusyIfAllWorkersOverdue();
     }
 
     @Override
     public void serveBlockedClients(KeyWaits.Queue queue) {
         queue.needsWorker = true;
         if (!isWakerScheduled.getAndSet(true)) {
-            wakerExecutor.execute(this::serveSlowQueues);
+            blockedClientExecutor.execute(this::serveSlowBlockedClients);
         }
     }
 
-    private void serveSlowQueues() {
+    private void serveSlowBlockedClients() {
         isWakerScheduled.set(false);
         for (var queue : waits.queuesOfDb(-1)) {
             if (queue.needsWorker) {
@@ -108,11 +108,11 @@ final class Workers implements Offloader, AutoCloseable {
     }
 
     /// Replies BUSY to the queued commands if all worker threads are occupied by scripts that take too long.
-    private void refuseQueuedIfAllOverdue() {
+    private void replyBusyIfAllWorkersOverdue() {
         if (longCommands.overdueCount() >= THREAD_COUNT) {
             var refused = new ArrayList<Runnable>();
             queuedTasks.drainTo(refused);
-            refused.forEach(task -> ((Task) task).refuseAsBusy());
+            refused.forEach(task -> ((Task) task).failWithBusyError());
         }
     }
 
@@ -122,10 +122,10 @@ final class Workers implements Offloader, AutoCloseable {
         long bytes = 0;
         for (var next : queuedTasks) {
             if (next instanceof Task task && task.pendingCommand.isCancelled) {
-                boolean isTooMuch = ++count > ABANDONED_TASKS_MAX || bytes > ABANDONED_BYTES_MAX;
-                bytes += task.clientBytes;
+                boolean isTooMuch = ++count > ABANDONED_TASKS_MAX || bytes > ABANDONED_TASK_BYTES_MAX;
+                bytes += task.clientMemoryBytes;
                 if (isTooMuch && queuedTasks.remove(task)) {
-                    task.refuseAsBusy();
+                    task.failWithBusyError();
                 }
             }
         }
@@ -138,7 +138,7 @@ final class Workers implements Offloader, AutoCloseable {
         private final ByteBuf request;
         private final int argumentCount;
         private final PendingCommand pendingCommand;
-        private final long clientBytes;
+        private final long clientMemoryBytes;
 
         Task(
                 Command command,
@@ -151,7 +151,7 @@ final class Workers implements Offloader, AutoCloseable {
             this.request = request;
             this.argumentCount = argumentCount;
             this.pendingCommand = pendingCommand;
-            this.clientBytes = ClientBudget.of(pendingCommand.session);
+            this.clientMemoryBytes = ClientBudget.bytesHeldBy(pendingCommand.session);
         }
 
         @Override
@@ -162,7 +162,7 @@ final class Workers implements Offloader, AutoCloseable {
             try {
                 var offloaded = offloadedSessions.get();
                 pendingCommand.offloaded = offloaded;
-                reply = offloaded.run(client, pendingCommand, request, argumentCount);
+                reply = offloaded.runCommand(client, pendingCommand, request, argumentCount);
             } catch (CommandException refused) {
                 pendingCommand.failure = refused;
             } catch (RuntimeException | AssertionError e) {
@@ -170,22 +170,22 @@ final class Workers implements Offloader, AutoCloseable {
             } finally {
                 pendingCommand.offloaded = null;
                 longCommand.end();
-                end(reply);
+                releaseRequestAndReply(reply);
             }
         }
 
-        void refuseAsBusy() {
+        void failWithBusyError() {
             var copy = client.transaction();
             if (copy != null) {
                 copy.release();
             }
             pendingCommand.failure = command.name.equals("exec")
-                    ? CommandException.execAborted(CommandException.BUSY)
-                    : CommandException.BUSY;
-            end(null);
+                    ? CommandException.execAborted(CommandException.BUSY_SCRIPT)
+                    : CommandException.BUSY_SCRIPT;
+            releaseRequestAndReply(null);
         }
 
-        private void end(OffloadedSession.@Nullable Reply reply) {
+        private void releaseRequestAndReply(OffloadedSession.@Nullable Reply reply) {
             request.release();
             deliverReply(reply, pendingCommand);
         }
@@ -193,7 +193,7 @@ final class Workers implements Offloader, AutoCloseable {
 
     /// A reply counts towards the limits of its client only when it has reached the event loop, which may be busy.
     private void awaitReplyDelivery() {
-        while (undeliveredBytes.get() > UNDELIVERED_BYTES_MAX
+        while (undeliveredReplyBytes.get() > UNDELIVERED_REPLY_BYTES_MAX
                 && MemoryCeiling.PROCESS.isNearCeiling()
                 && !workerExecutor.isShutdown()) {
             LockSupport.parkNanos(DELIVERY_POLL_NS);
@@ -203,10 +203,10 @@ final class Workers implements Offloader, AutoCloseable {
     /// @param reply null if the command did not run, or failed because of a bug in the server
     private void deliverReply(OffloadedSession.@Nullable Reply reply, PendingCommand pending) {
         int bytes = reply == null || reply.bytes() == null ? 0 : reply.bytes().capacity();
-        undeliveredBytes.addAndGet(bytes);
+        undeliveredReplyBytes.addAndGet(bytes);
         try {
             pending.session.connection().execute(() -> {
-                undeliveredBytes.addAndGet(-bytes);
+                undeliveredReplyBytes.addAndGet(-bytes);
                 pending.completeWithReply(reply);
             });
         } catch (RejectedExecutionException closed) {
@@ -231,7 +231,7 @@ final class Workers implements Offloader, AutoCloseable {
         private volatile @Nullable OffloadedSession offloaded;
 
         /// The error to send if the command produces no reply.
-        private CommandException failure = CommandException.INTERNAL;
+        private CommandException failure = CommandException.INTERNAL_ERROR;
 
         private volatile boolean isCancelled;
 
@@ -292,29 +292,29 @@ final class Workers implements Offloader, AutoCloseable {
         void completeWithReply(OffloadedSession.@Nullable Reply reply) {
             if (isBlocked
                     && reply != null
-                    && reply.writtenPosition() > session.replyDependencies().writtenPosition()) {
+                    && reply.writtenPosition() > session.replyDependencies().lastWritePosition()) {
                 session.replyDependencies()
-                        .noteWrittenPosition(reply.writtenPosition()); // XREADGROUP has created its consumer
+                        .noteLastWritePosition(reply.writtenPosition()); // XREADGROUP has created its consumer
             }
             if (isCancelled || isBlocked) {
                 releaseReply(reply);
                 return;
             }
             if (reply == null) {
-                if (!session.isWaitingReplyMuted()) {
+                if (!session.isBlockedCommandReplyMuted()) {
                     session.reply().error(failure.wireBytes());
                 }
             } else {
-                if (session.isWaitingReplyMuted()) {
+                if (session.isBlockedCommandReplyMuted()) {
                     reply.release();
                 } else if (reply.bytes() != null) {
-                    session.replyDependencies().noteDataRead(reply.masterPeriod());
+                    session.replyDependencies().noteDataRead(reply.masterGeneration());
                     session.reply().append(reply.bytes());
                 }
                 session.selectDb(reply.db());
                 session.options().setReadonly(reply.isReadonly());
                 if (reply.writtenPosition() > 0) {
-                    session.replyDependencies().noteWrittenPosition(reply.writtenPosition());
+                    session.replyDependencies().noteLastWritePosition(reply.writtenPosition());
                 }
             }
             beforeResume.run();
@@ -326,8 +326,8 @@ final class Workers implements Offloader, AutoCloseable {
     @Override
     public void close() {
         workerExecutor.shutdownNow();
-        wakerExecutor.shutdownNow();
+        blockedClientExecutor.shutdownNow();
         workerExecutor.close();
-        wakerExecutor.close();
+        blockedClientExecutor.close();
     }
 }

@@ -28,7 +28,7 @@ public final class WriteBarrier {
         if (!keyspace.locks().awaitAllCurrentHolders(isCancelled)) {
             return false;
         }
-        evictions.awaitAll();
+        evictions.awaitRunningEvictions();
         expirer.awaitSweep();
         return true;
     }

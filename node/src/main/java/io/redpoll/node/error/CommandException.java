@@ -16,7 +16,7 @@ import java.nio.charset.StandardCharsets;
 @SuppressWarnings("StaticAssignmentOfThrowable") // without a stack trace, one instance is enough
 public final class CommandException extends RuntimeException {
     /// A command failed because of a bug in the server.
-    public static final CommandException INTERNAL =
+    public static final CommandException INTERNAL_ERROR =
             error("internal error: the command failed, the server's log says why");
 
     public static final CommandException SYNTAX = error("syntax error");
@@ -36,39 +36,40 @@ public final class CommandException extends RuntimeException {
             error("The `numfields` parameter must match the number of arguments");
     public static final CommandException NEGATIVE_EXPIRE = error("invalid expire time, must be >= 0");
     public static final CommandException MISSING_EXPIRE = error("missing expire time");
-    public static final CommandException SEVERAL_FIELD_CONDITIONS =
-            error("Only one of FXX or FNX arguments can be specified");
-    public static final CommandException SEVERAL_FIELD_EXPIRIES =
+    public static final CommandException FXX_FNX_CONFLICT = error("Only one of FXX or FNX arguments can be specified");
+    public static final CommandException FIELD_EXPIRY_OPTIONS_CONFLICT =
             error("Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
     public static final CommandException INVALID_SCORE_RANGE = error("min or max is not a float");
-    public static final CommandException NOT_A_LEX_RANGE = error("min or max not valid string range item");
+    public static final CommandException INVALID_LEX_RANGE = error("min or max not valid string range item");
     public static final CommandException LIMIT_NEEDS_BYSCORE_OR_BYLEX =
             error("syntax error, LIMIT is only supported in combination with either BYSCORE or BYLEX");
     public static final CommandException WITHSCORES_WITH_BYLEX =
             error("syntax error, WITHSCORES not supported in combination with BYLEX");
-    public static final CommandException NX_AND_XX = error("XX and NX options at the same time are not compatible");
+    public static final CommandException NX_XX_CONFLICT =
+            error("XX and NX options at the same time are not compatible");
     public static final CommandException GT_LT_NX_CONFLICT =
             error("GT, LT, and/or NX options at the same time are not compatible");
     public static final CommandException INCR_NEEDS_SINGLE_PAIR =
             error("INCR option supports a single increment-element pair");
-    public static final CommandException RESULT_NOT_A_NUMBER = error("resulting score is not a number (NaN)");
-    public static final CommandException NOT_A_WEIGHT = error("weight value is not a float");
+    public static final CommandException RESULTING_SCORE_IS_NAN = error("resulting score is not a number (NaN)");
+    public static final CommandException WEIGHT_NOT_A_FLOAT = error("weight value is not a float");
     public static final CommandException COUNT_NOT_POSITIVE = error("count should be greater than 0");
-    public static final CommandException UNKNOWN_UNIT = error("unsupported unit provided. please use M, KM, FT, MI");
+    public static final CommandException UNKNOWN_DISTANCE_UNIT =
+            error("unsupported unit provided. please use M, KM, FT, MI");
     public static final CommandException NO_SUCH_GEO_MEMBER = error("could not decode requested zset member");
     public static final CommandException RADIUS_NOT_A_NUMBER = error("need numeric radius");
     public static final CommandException NEGATIVE_RADIUS = error("radius cannot be negative");
     public static final CommandException WIDTH_NOT_A_NUMBER = error("need numeric width");
     public static final CommandException HEIGHT_NOT_A_NUMBER = error("need numeric height");
-    public static final CommandException NEGATIVE_BOX = error("height or width cannot be negative");
-    public static final CommandException INVALID_VERTICES = error("invalid number of vertices");
+    public static final CommandException NEGATIVE_BOX_SIZE = error("height or width cannot be negative");
+    public static final CommandException INVALID_VERTEX_COUNT = error("invalid number of vertices");
     public static final CommandException TOO_FEW_VERTICES = error("GEOSEARCH BYPOLYGON must have at least 3 vertices");
     public static final CommandException TOO_MANY_VERTICES =
             error("GEOSEARCH BYPOLYGON must have at most 1000 vertices");
     public static final CommandException GEO_COUNT_NOT_POSITIVE = error("COUNT must be > 0");
     public static final CommandException ANY_WITHOUT_COUNT = error("the ANY argument requires COUNT argument");
-    public static final CommandException OVERFLOW = error("increment or decrement would overflow");
-    public static final CommandException NAN_OR_INFINITY = error("increment would produce NaN or Infinity");
+    public static final CommandException INCREMENT_OVERFLOW = error("increment or decrement would overflow");
+    public static final CommandException RESULT_NAN_OR_INFINITY = error("increment would produce NaN or Infinity");
     public static final CommandException VALUE_NAN_OR_INFINITY = error("value is NaN or Infinity");
     public static final CommandException OUT_OF_RANGE = error("value is out of range");
     public static final CommandException NOT_POSITIVE = error("value is out of range, must be positive");
@@ -78,7 +79,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException BIT_OUT_OF_RANGE = error("bit is not an integer or out of range");
     public static final CommandException INVALID_BITFIELD_TYPE =
             error("Invalid bitfield type. Use something like i16 u8. Note that u64 is not supported but i64 is.");
-    public static final CommandException INVALID_CONDITION =
+    public static final CommandException INVALID_COMPARE_CONDITION =
             error("Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
     public static final CommandException INVALID_DIGEST_LENGTH = error("must be exactly 16 hexadecimal characters");
     public static final CommandException NOT_A_HYPERLOGLOG =
@@ -90,7 +91,8 @@ public final class CommandException extends RuntimeException {
     public static final CommandException TOO_MANY_DATABASES =
             new CommandException("OOM the memory limit of the server allows no further database");
     public static final CommandException NO_SUCH_KEY = error("no such key");
-    public static final CommandException SAME_OBJECT = error("source and destination objects are the same");
+    public static final CommandException SAME_SOURCE_AND_DESTINATION =
+            error("source and destination objects are the same");
     public static final CommandException LFU_POLICY_SELECTED = error(
             "An LFU maxmemory policy is selected, idle time not tracked. Please note that when switching between policies at runtime LRU and LFU data will take some time to adjust.");
     public static final CommandException LFU_POLICY_NOT_SELECTED = error(
@@ -100,7 +102,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException INVALID_IDLETIME = error("Invalid IDLETIME value, must be >= 0");
     public static final CommandException INVALID_FREQ = error("Invalid FREQ value, must be >= 0 and <= 255");
     public static final CommandException BAD_PAYLOAD_CHECKSUM = error("DUMP payload version or checksum are wrong");
-    public static final CommandException BAD_PAYLOAD = error("Bad data format");
+    public static final CommandException BAD_DUMP_PAYLOAD = error("Bad data format");
     public static final CommandException BUSY_KEY = new CommandException("BUSYKEY Target key name already exists.");
     public static final CommandException FIRST_DB_INDEX_INVALID = error("invalid first DB index");
     public static final CommandException SECOND_DB_INDEX_INVALID = error("invalid second DB index");
@@ -123,11 +125,11 @@ public final class CommandException extends RuntimeException {
     public static final CommandException ELEMENTS_TOO_LARGE = error("Elements are too large to be stored");
     public static final CommandException NEGATIVE_MAXLEN = error("The MAXLEN argument must be >= 0.");
     public static final CommandException NEGATIVE_TRIM_LIMIT = error("The LIMIT argument must be >= 0.");
-    public static final CommandException MAXLEN_AND_MINID =
+    public static final CommandException MAXLEN_MINID_CONFLICT =
             error("syntax error, MAXLEN and MINID options at the same time are not compatible");
     public static final CommandException LIMIT_WITHOUT_TRIMMING =
             error("syntax error, LIMIT cannot be used without specifying a trimming strategy");
-    public static final CommandException LIMIT_NOT_APPROXIMATE =
+    public static final CommandException LIMIT_NEEDS_APPROXIMATE_TRIM =
             error("syntax error, LIMIT cannot be used without the special ~ option");
     public static final CommandException MISSING_TRIM_STRATEGY =
             error("syntax error, XTRIM must be called with a trimming strategy");
@@ -152,7 +154,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException MIN_IDLE_NOT_AN_INTEGER =
             error("min-idle-time is not an integer or out of range");
     public static final CommandException NEGATIVE_MIN_IDLE = error("min-idle-time must be a positive integer");
-    public static final CommandException MISSING_GROUP = error("Missing GROUP option for XREADGROUP");
+    public static final CommandException MISSING_GROUP_OPTION = error("Missing GROUP option for XREADGROUP");
     public static final CommandException LAST_ID_IN_XREADGROUP = error(
             "The $ ID is meaningless in the context of XREADGROUP: you want to read the history of this consumer by specifying a proper ID, or use the > ID to get new messages. The $ ID would just return an empty result set.");
     public static final CommandException NEW_ID_WITHOUT_XREADGROUP =
@@ -164,7 +166,8 @@ public final class CommandException extends RuntimeException {
     public static final CommandException NEGATIVE_ENTRIES_READ = error("value for ENTRIESREAD must be positive or -1");
     public static final CommandException CLAIM_COUNT_NOT_POSITIVE = error("COUNT must be > 0");
     public static final CommandException INVALID_CURSOR = error("invalid cursor");
-    public static final CommandException INVALID_NUMKEYS = error("Number of keys can't be greater than number of args");
+    public static final CommandException NUMKEYS_EXCEEDS_ARGUMENTS =
+            error("Number of keys can't be greater than number of args");
     public static final CommandException RANK_IS_ZERO = error(
             "RANK can't be zero: use 1 to start from the first match, 2 from the second ... or use negative to start from the end of the list");
     public static final CommandException COUNT_IS_NEGATIVE = error("COUNT can't be negative");
@@ -203,7 +206,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException TRANSACTION_TOO_LONG =
             error("a transaction or script cannot change more than 512 MB at once");
 
-    public static final CommandException REPLY_ABOVE_LIMIT =
+    public static final CommandException REPLY_EXCEEDS_OUTPUT_LIMIT =
             error("the reply is longer than the client's output buffer limit");
 
     public static final CommandException ARGUMENT_TOO_LONG = error("argument is too long for this command");
@@ -228,7 +231,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException NOT_ZERO_OR_ONE = error("value is out of range, value must between 0 and 1");
     public static final CommandException MASTER_DOWN =
             new CommandException("MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'.");
-    public static final CommandException BUSY = new CommandException(
+    public static final CommandException BUSY_SCRIPT = new CommandException(
             "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.");
     public static final CommandException BUSY_FUNCTION = new CommandException(
             "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.");
@@ -247,9 +250,9 @@ public final class CommandException extends RuntimeException {
     public static final CommandException NOT_ALLOWED_IN_SCRIPT = error("This Redis command is not allowed from script");
     public static final CommandException WRITE_FROM_READ_ONLY_SCRIPT =
             error("Write commands are not allowed from read-only scripts.");
-    public static final CommandException SCRIPT_NOT_ON_CLUSTER =
+    public static final CommandException NO_CLUSTER_SCRIPT_IN_CLUSTER =
             error("Can not run script on cluster, 'no-cluster' flag is set.");
-    public static final CommandException SCRIPT_WITH_WRITE_FLAG =
+    public static final CommandException WRITE_SCRIPT_IN_RO_COMMAND =
             error("Can not execute a script with write flag using *_ro command.");
     public static final CommandException SCRIPT_ON_STALE_REPLICA =
             error("Can not execute the command on a stale replica");
@@ -259,10 +262,10 @@ public final class CommandException extends RuntimeException {
             error("Script attempted to access keys that do not hash to the same slot");
     public static final CommandException SCRIPT_WRITES_ON_REPLICA =
             new CommandException("READONLY Can not run script with write flag on readonly replica");
-    public static final CommandException SCRIPT_DENIED_MEMORY = new CommandException(
+    public static final CommandException SCRIPT_LACKS_ALLOW_OOM = new CommandException(
             "OOM allow-oom flag is not set on the script, can not run it when used memory > 'maxmemory'");
     /// This error does not exist in Redis: see docs/differences.md.
-    public static final CommandException SCRIPT_LACKS_LOCKS =
+    public static final CommandException SCRIPT_UNDECLARED_KEY_LOCKED =
             error("Script has written and now needs an undeclared key that another command is using");
     public static final CommandException SCRIPT_WRITES_STOPPED =
             error("Writes were stopped while this script ran without declared keys");
@@ -309,7 +312,7 @@ public final class CommandException extends RuntimeException {
     public static final CommandException CLUSTER_READ_ONLY =
             new CommandException("CLUSTERDOWN The cluster is down and only accepts read commands");
     public static final CommandException SLOT_NOT_SERVED = new CommandException("CLUSTERDOWN Hash slot not served");
-    public static final CommandException SLOT_IN_DOUBT =
+    public static final CommandException SLOT_OWNER_UNKNOWN =
             new CommandException("CLUSTERDOWN The sentinels have not confirmed who owns a migrating slot");
     public static final CommandException TRY_AGAIN =
             new CommandException("TRYAGAIN Multiple keys request during rehashing of slot");
@@ -372,11 +375,11 @@ public final class CommandException extends RuntimeException {
     }
 
     /// Translates an error of the store into one for the client.
-    public static CommandException of(StoreException refusal) {
+    public static CommandException fromStoreException(StoreException refusal) {
         return switch (refusal) {
             case WrongTypeException e -> WRONG_TYPE;
             case NotAnIntegerException e -> NOT_AN_INTEGER;
-            case OverflowException e -> OVERFLOW;
+            case OverflowException e -> INCREMENT_OVERFLOW;
             case ValueTooLongException e -> STRING_TOO_LONG;
         };
     }

@@ -83,7 +83,8 @@ public final class BitmapCommands implements Family {
 
     /// Checks the position of a bit within a string of at most `bytesMax` bytes.
     static long requireValidOffset(Call call, long offset, LongSupplier bytesMax) {
-        if (offset < 0 || offset >>> 3 >= (call.isFromServer() ? Slice.VALUE_BYTES_MAX : bytesMax.getAsLong())) {
+        if (offset < 0
+                || offset >>> 3 >= (call.isReplicatedOrReplayed() ? Slice.VALUE_BYTES_MAX : bytesMax.getAsLong())) {
             throw BIT_OFFSET_OUT_OF_RANGE;
         }
         return offset;

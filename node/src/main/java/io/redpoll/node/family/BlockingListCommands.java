@@ -52,7 +52,7 @@ public final class BlockingListCommands implements Family {
                 return;
             }
         }
-        call.awaitOrNil(new AwaitedKeys(1, last, Type.LIST, timeoutMs, pop));
+        call.awaitKeysOrReplyNil(new AwaitedKeys(1, last, Type.LIST, timeoutMs, pop));
     }
 
     private static boolean tryPop(Call call, Slice key, boolean atHead) {
@@ -83,7 +83,7 @@ public final class BlockingListCommands implements Family {
                 return;
             }
         }
-        call.awaitOrNil(
+        call.awaitKeysOrReplyNil(
                 new AwaitedKeys(many.firstKeyIndex(), many.lastKeyIndex(), Type.LIST, timeoutMs, many::tryPopAndReply));
     }
 

@@ -53,7 +53,7 @@ public final class BlockingSortedSetCommands implements Family {
                 return;
             }
         }
-        call.awaitOrNil(new AwaitedKeys(
+        call.awaitKeysOrReplyNil(new AwaitedKeys(
                 1, lastKey, Type.SORTED_SET, timeoutMs, (later, key) -> tryPopOne(later, key, popsMax)));
     }
 
@@ -88,7 +88,7 @@ public final class BlockingSortedSetCommands implements Family {
                 return;
             }
         }
-        call.awaitOrNil(new AwaitedKeys(
+        call.awaitKeysOrReplyNil(new AwaitedKeys(
                 wanted.firstKeyIndex(),
                 lastKey,
                 Type.SORTED_SET,

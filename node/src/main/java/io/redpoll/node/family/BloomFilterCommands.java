@@ -72,7 +72,7 @@ public final class BloomFilterCommands implements Family {
         }
         createFilter(call, layoutFor(parameters), 0);
         journalCreation(call, parameters);
-        call.data().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
+        call.dataAccess().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
     }
 
@@ -136,7 +136,7 @@ public final class BloomFilterCommands implements Family {
     /// @param parameters called if the key does not exist
     private static Additions addItems(Call call, int firstItemIndex, Supplier<BloomConfig> parameters) {
         int items = call.count() - firstItemIndex;
-        call.expectBytes(call.argumentBytesFrom(firstItemIndex));
+        call.expectBytesCopied(call.argumentBytesFrom(firstItemIndex));
         var filter = openForWrite(call);
         boolean isCreated = filter == null;
         if (filter == null) {
@@ -148,7 +148,7 @@ public final class BloomFilterCommands implements Family {
             call.expectWork(items * filter.probesMax() / PROBES_PER_STEP);
             requireRoomToGrow(call, filter, firstItemIndex);
         }
-        var values = call.data().moduleValues();
+        var values = call.dataAccess().moduleValues();
         var isNew = new BitSet();
         int accepted = 0;
         CommandException refusal = null;
@@ -196,10 +196,10 @@ public final class BloomFilterCommands implements Family {
         if (totalBytes == existingBytes) {
             return;
         }
-        if (!call.cannotBeRefused() && !call.data().fitsMaxmemory(totalBytes)) {
+        if (!call.cannotBeRefused() && !call.dataAccess().fitsMaxmemory(totalBytes)) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        call.expectBytes(totalBytes - existingBytes);
+        call.expectBytesCopied(totalBytes - existingBytes);
         call.requireMemory(totalBytes - existingBytes);
     }
 
@@ -214,7 +214,7 @@ public final class BloomFilterCommands implements Family {
     /// @param itemCount how many the command will add
     private static BloomFilter createFilter(Call call, BloomLayout layout, int itemCount) {
         requireMemory(call, expectGrowth(call, layout, itemCount).bitArrayBytes(), 0);
-        var values = call.data().moduleValues();
+        var values = call.dataAccess().moduleValues();
         var filter = BloomFilter.create(values.cache(), layout);
         values.createKey(call.at(1), TYPE, filter.rootAddress());
         return filter;
@@ -284,13 +284,13 @@ public final class BloomFilterCommands implements Family {
     }
 
     private static @Nullable BloomFilter readForSearch(Call call) {
-        long root = call.data().moduleValues().readIfTypeMatches(call.at(1), TYPE);
+        long root = call.dataAccess().moduleValues().readIfTypeMatches(call.at(1), TYPE);
         if (root == 0) {
             return null;
         }
         var filter = new BloomFilter(root);
         call.expectWork((call.count() - 2) * filter.probesMax() / PROBES_PER_STEP);
-        call.expectBytes(call.argumentBytesFrom(2));
+        call.expectBytesCopied(call.argumentBytesFrom(2));
         return filter;
     }
 
@@ -434,7 +434,7 @@ public final class BloomFilterCommands implements Family {
         } else {
             loadBits(call, requireFound(filter), iterator);
         }
-        call.data().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
+        call.dataAccess().moduleValues().reportChange(call.at(1), Event.UNPUBLISHED);
         call.reply().ok();
     }
 
@@ -450,16 +450,16 @@ public final class BloomFilterCommands implements Family {
         if (chunk.length() > bits.length()) {
             throw CommandException.error("invalid chunk - Too big for current filter");
         }
-        call.expectBytes(chunk.length());
+        call.expectBytesCopied(chunk.length());
         Memory.copy(chunk.address(), bits.address(), chunk.length());
     }
 
     private static @Nullable BloomFilter openForRead(Call call) {
-        return filterAt(call.data().moduleValues().read(call.at(1), TYPE));
+        return filterAt(call.dataAccess().moduleValues().read(call.at(1), TYPE));
     }
 
     private static @Nullable BloomFilter openForWrite(Call call) {
-        return filterAt(call.data().moduleValues().findForWrite(call.at(1), TYPE));
+        return filterAt(call.dataAccess().moduleValues().findForWrite(call.at(1), TYPE));
     }
 
     private static @Nullable BloomFilter filterAt(long root) {

@@ -180,9 +180,9 @@ public final class ClusterScanCommands implements Family {
         var bytes = new long[1];
         call.keys().visitKeysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += FRAMING_BYTES + key.length());
         bytes[0] += FRAMING_BYTES * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_PER_DEL_MAX);
-        call.expectBytes(bytes[0]);
-        call.memory().requireFitsInRecord(bytes[0]);
-        call.memory().reserve(COPIES_PER_RECORD * bytes[0]);
+        call.expectBytesCopied(bytes[0]);
+        call.memory().requireFitsInJournalRecord(bytes[0]);
+        call.memory().reserveOffHeap(COPIES_PER_RECORD * bytes[0]);
         call.journalRecord().reserve(bytes[0]);
     }
 

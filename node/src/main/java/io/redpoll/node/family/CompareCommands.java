@@ -90,7 +90,7 @@ public final class CompareCommands implements Family {
             throw CommandException.error("Key should be of string type if conditions are specified");
         } else {
             deleteIfConditionHolds(
-                    call, ValueCondition.parse(call.at(2), CommandException.INVALID_CONDITION), call.at(3));
+                    call, ValueCondition.parse(call.at(2), CommandException.INVALID_COMPARE_CONDITION), call.at(3));
         }
     }
 
@@ -149,7 +149,7 @@ public final class CompareCommands implements Family {
             throw CommandException.error("Insufficient memory, transient memory for LCS exceeds proto-max-bulk-len");
         }
         call.expectWork((long) one.length() * other.length() / PAIRS_COMPARED_PER_STEP + one.length() + other.length());
-        call.memory().reserve(CommonSubsequence.estimateMemoryBytes(one, other));
+        call.memory().reserveOffHeap(CommonSubsequence.estimateMemoryBytes(one, other));
         try (var arena = Arena.ofConfined()) {
             var common = new CommonSubsequence(one, other, arena);
             if (wantsLength) {

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -44,7 +44,7 @@ public final class ConfigCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command config = holdsSubcommands("config")
+    final Command config = declareContainer("config")
             .does("Commands for the configuration.")
             .since("2.0.0", "Depends on the subcommand.")
             .asContainer();
@@ -138,7 +138,7 @@ public final class ConfigCommands implements Family {
     }
 
     final Command configHelp = runs("config|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

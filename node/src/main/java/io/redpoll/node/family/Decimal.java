@@ -1,7 +1,7 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.error.CommandException.NAN_OR_INFINITY;
 import static io.redpoll.node.error.CommandException.NOT_A_FLOAT;
+import static io.redpoll.node.error.CommandException.RESULT_NAN_OR_INFINITY;
 
 import com.google.common.base.Ascii;
 import io.redpoll.node.error.CommandException;
@@ -48,7 +48,7 @@ final class Decimal {
                 .setScale(DECIMAL_PLACES_MAX, RoundingMode.HALF_EVEN)
                 .stripTrailingZeros();
         if (sum.abs().compareTo(MAGNITUDE_MAX) > 0) {
-            throw NAN_OR_INFINITY;
+            throw RESULT_NAN_OR_INFINITY;
         }
         return sum.signum() == 0 ? "0" : sum.toPlainString();
     }
@@ -64,7 +64,7 @@ final class Decimal {
     /// @throws CommandException if it is not a number
     static BigDecimal parse(String text) {
         if (isInfinite(text)) {
-            throw NAN_OR_INFINITY;
+            throw RESULT_NAN_OR_INFINITY;
         }
         if (text.chars().anyMatch(c -> c > 0x7F)) {
             throw NOT_A_FLOAT; // BigDecimal accepts the digits of all scripts

@@ -3,8 +3,8 @@ package io.redpoll.node.family;
 import static io.redpoll.node.error.CommandException.ANY_WITHOUT_COUNT;
 import static io.redpoll.node.error.CommandException.GEO_COUNT_NOT_POSITIVE;
 import static io.redpoll.node.error.CommandException.HEIGHT_NOT_A_NUMBER;
-import static io.redpoll.node.error.CommandException.INVALID_VERTICES;
-import static io.redpoll.node.error.CommandException.NEGATIVE_BOX;
+import static io.redpoll.node.error.CommandException.INVALID_VERTEX_COUNT;
+import static io.redpoll.node.error.CommandException.NEGATIVE_BOX_SIZE;
 import static io.redpoll.node.error.CommandException.NEGATIVE_RADIUS;
 import static io.redpoll.node.error.CommandException.RADIUS_NOT_A_NUMBER;
 import static io.redpoll.node.error.CommandException.SYNTAX;
@@ -171,7 +171,7 @@ final class GeoSearch {
         widthOrRadius = parseDouble(index, WIDTH_NOT_A_NUMBER);
         height = parseDouble(index + 1, HEIGHT_NOT_A_NUMBER);
         if (widthOrRadius < 0 || height < 0) {
-            throw NEGATIVE_BOX;
+            throw NEGATIVE_BOX_SIZE;
         }
         metersPerUnit = GeoUnit.parseMetersPerUnit(call.at(index + 2));
         hasArea = true;
@@ -191,7 +191,7 @@ final class GeoSearch {
     private int parsePolygon(int index) {
         var number = call.at(index);
         if (!number.isLong()) {
-            throw INVALID_VERTICES;
+            throw INVALID_VERTEX_COUNT;
         }
         long size = number.toLong();
         if (size < CORNERS_MIN || size > (call.count() - index - 1) / 2) {

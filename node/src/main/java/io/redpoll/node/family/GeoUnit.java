@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.error.CommandException.UNKNOWN_UNIT;
+import static io.redpoll.node.error.CommandException.UNKNOWN_DISTANCE_UNIT;
 
 import io.redpoll.platform.bytes.Slice;
 import java.math.BigDecimal;
@@ -27,7 +27,7 @@ final class GeoUnit {
         } else if (unit.is("mi")) {
             return 1609.34;
         }
-        throw UNKNOWN_UNIT;
+        throw UNKNOWN_DISTANCE_UNIT;
     }
 
     static String formatDistance(double value) {

@@ -99,7 +99,7 @@ public final class HashCommands implements Family {
         long number = before == null ? 0 : before.toLong();
         long sum = number + by;
         if (((number ^ sum) & (by ^ sum)) < 0) {
-            throw CommandException.OVERFLOW;
+            throw CommandException.INCREMENT_OVERFLOW;
         }
         hash.putKeepingExpiry(call.at(2), call.scratch(Long.toString(sum)));
         hash.finishChanges(Event.HINCRBY);
@@ -164,7 +164,7 @@ public final class HashCommands implements Family {
             call.reply().nil();
         } else {
             if (call.command().isRead) { // another command may have expired a field before
-                call.expectBytes(value.length());
+                call.expectBytesCopied(value.length());
             }
             call.reply().bulk(value);
         }
@@ -178,7 +178,7 @@ public final class HashCommands implements Family {
             var value = hash.get(call.at(i));
             bytes += value == null ? 0 : value.length();
         }
-        call.expectReply(bytes, call.count() - firstFieldIndex);
+        call.expectReplySize(bytes, call.count() - firstFieldIndex);
     }
 
     final Command hgetall = reads("hgetall key")

@@ -140,7 +140,7 @@ public final class HashExpiryCommands implements Family {
             var value = isCopied ? hash.get(call.at(i)) : null;
             bytes += value == null ? 0 : value.length();
         }
-        call.memory().reserve(bytes);
+        call.memory().reserveOffHeap(bytes);
     }
 
     /// @param currentExpiryMs the field's current expiry time; [Strings#NO_EXPIRY] counts as later than any time

@@ -32,13 +32,13 @@ final class HsetexArguments {
                 onlyExistingKey = !onlyNewKey;
             } else if (options.is("FNX") || options.is("FXX")) {
                 if (onlyNewFields || onlyExistingFields) {
-                    throw CommandException.SEVERAL_FIELD_CONDITIONS;
+                    throw CommandException.FXX_FNX_CONFLICT;
                 }
                 onlyNewFields = options.is("FNX");
                 onlyExistingFields = !onlyNewFields;
             } else if (options.is("KEEPTTL") || ExpiryParser.isExpiryOption(options)) {
                 if (keepsExpiry || hasExpiry()) {
-                    throw CommandException.SEVERAL_FIELD_EXPIRIES;
+                    throw CommandException.FIELD_EXPIRY_OPTIONS_CONFLICT;
                 }
                 keepsExpiry = options.is("KEEPTTL");
                 expiresAtMs = keepsExpiry ? expiresAtMs : HashExpiryCommands.parseExpiryMs(call, options);

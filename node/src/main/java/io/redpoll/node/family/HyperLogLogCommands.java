@@ -72,7 +72,7 @@ public final class HyperLogLogCommands implements Family {
         var sketches = call.hyperLogLogs();
         if (call.count() == 2) {
             // A Redis master sends PFCOUNT itself.
-            boolean mayCache = call.data().mayReadChangeData() || call.cannotBeRefused();
+            boolean mayCache = call.dataAccess().mayReadChangeData() || call.cannotBeRefused();
             call.reply().integer(mayCache ? sketches.countAndCache(call.at(1)) : sketches.count(call.at(1)));
             return;
         }

@@ -21,7 +21,8 @@ final class JournalledElements {
     /// @param argumentsPerElement the number of arguments for each element
     JournalledElements(Call call, Slice command, Slice key, int elementCount, int argumentsPerElement) {
         call.memory()
-                .reserve(2L * key.length() * (elementCount / ELEMENTS_PER_COMMAND_MAX)); // each command repeats the key
+                .reserveOffHeap(
+                        2L * key.length() * (elementCount / ELEMENTS_PER_COMMAND_MAX)); // each command repeats the key
         this.call = call;
         this.command = command;
         this.key = key;
@@ -31,7 +32,7 @@ final class JournalledElements {
 
     /// Begins the next element; the caller then writes its words.
     RespWriter beginElement(Slice element) {
-        call.memory().requireFitsInRecord((long) call.journalRecord().size() + key.length() + element.length());
+        call.memory().requireFitsInJournalRecord((long) call.journalRecord().size() + key.length() + element.length());
         reserveMemoryFor(element);
         if (writtenCount % ELEMENTS_PER_COMMAND_MAX == 0) {
             var record = call.journalAs(
@@ -47,7 +48,7 @@ final class JournalledElements {
     private void reserveMemoryFor(Slice element) {
         long missing = 2L * call.journalRecord().size() + 3L * element.length() - reservedBytes;
         if (missing >= RESERVATION_STEP_BYTES) {
-            call.memory().reserve(missing);
+            call.memory().reserveOffHeap(missing);
             reservedBytes += missing;
         }
     }

@@ -5,7 +5,7 @@ import static io.redpoll.node.command.Command.writes;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
 import static io.redpoll.node.error.CommandException.NO_SUCH_KEY;
-import static io.redpoll.node.error.CommandException.SAME_OBJECT;
+import static io.redpoll.node.error.CommandException.SAME_SOURCE_AND_DESTINATION;
 import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
@@ -167,12 +167,12 @@ public final class KeyCommands implements Family {
             throw CommandException.error("Copying to another database is not allowed in cluster mode");
         }
         if (database == call.session().db() && call.at(1).sameAs(call.at(2))) {
-            throw SAME_OBJECT;
+            throw SAME_SOURCE_AND_DESTINATION;
         }
         call.expectWorkOnValue(call.at(1), BYTES_COPIED_PER_STEP);
         if (call.keys().type(call.at(1)) != Type.STRING) { // the store announces the copy of a string
             long bytes = call.keys().memoryUsageBytes(call.at(1), Long.MAX_VALUE);
-            call.memory().reserve(bytes + bytes / 4); // the copy of a tree may be less dense
+            call.memory().reserveOffHeap(bytes + bytes / 4); // the copy of a tree may be less dense
         }
         boolean copied = (replace || !call.keys().existsIn(database, call.at(2)))
                 && call.keys().copy(call.at(1), call.at(2), database);
@@ -215,7 +215,7 @@ public final class KeyCommands implements Family {
         }
         int database = parseDatabaseIndex(call, index);
         if (database == call.session().db()) {
-            throw SAME_OBJECT;
+            throw SAME_SOURCE_AND_DESTINATION;
         }
         call.reply().integer(call.keys().moveToDatabase(call.at(1), database) ? 1 : 0);
     }

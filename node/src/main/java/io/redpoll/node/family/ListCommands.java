@@ -148,7 +148,7 @@ public final class ListCommands implements Family {
     /// Removes an element of the opened list and replies with it.
     static void popOne(Call call, boolean atHead) {
         var list = call.lists();
-        call.expectReply(list.peek(atHead).length(), 1);
+        call.expectReplySize(list.peek(atHead).length(), 1);
         call.reply().bulk(list.peek(atHead));
         list.pop(atHead);
         list.finishChanges(atHead ? Event.LPOP : Event.RPOP);
@@ -166,7 +166,7 @@ public final class ListCommands implements Family {
             do {
                 bytes += popped.elementName().length();
             } while (--left > 0 && popped.next());
-            call.expectReply(bytes, count);
+            call.expectReplySize(bytes, count);
         }
         call.reply().array(count);
         for (int i = 0; i < count; i++) {
@@ -206,7 +206,7 @@ public final class ListCommands implements Family {
         if (element == null) {
             call.reply().nil();
         } else {
-            call.expectBytes(element.length());
+            call.expectBytesCopied(element.length());
             call.reply().bulk(element);
         }
     }
@@ -230,7 +230,7 @@ public final class ListCommands implements Family {
             throw NO_SUCH_KEY;
         }
         long index = call.longAt(2);
-        if (call.isFromServer() && (index >= list.count() || index < -list.count())) {
+        if (call.isReplicatedOrReplayed() && (index >= list.count() || index < -list.count())) {
             // Redis cuts the index to 32 bits, but sends it to its replicas and its file unchanged.
             index = (int) call.longAt(2);
         }
@@ -461,7 +461,7 @@ public final class ListCommands implements Family {
         if (!list.openForWrite(from)) {
             return false;
         }
-        call.expectReply(list.peek(fromHead).length(), 1);
+        call.expectReplySize(list.peek(fromHead).length(), 1);
         list.moveElement(from, fromHead, to, toHead, call.reply()::bulk);
         return true;
     }

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -24,7 +24,7 @@ public final class ObjectCommands implements Family {
         this.isLfuPolicy = isLfuPolicy;
     }
 
-    final Command object = holdsSubcommands("object")
+    final Command object = declareContainer("object")
             .does("Commands about the internal representation of values.")
             .since("2.2.3", "Depends on the subcommand.")
             .asContainer();
@@ -99,8 +99,8 @@ public final class ObjectCommands implements Family {
     }
 
     final Command objectHelp = runs("object|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("6.2.0", "O(1)")
             .extraCategories(Category.KEYSPACE)
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

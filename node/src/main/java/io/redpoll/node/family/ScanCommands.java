@@ -113,7 +113,7 @@ public final class ScanCommands implements Family {
         @Override
         public void visit(Slice key, int type) {
             bytesSeen += key.length();
-            call.expectBytes(bytesSeen);
+            call.expectBytesCopied(bytesSeen);
             if ((wantedType == ANY_TYPE || wantedType == type) && (pattern == null || pattern.matches(key))) {
                 matchConsumer.accept(key);
                 matchCount++;

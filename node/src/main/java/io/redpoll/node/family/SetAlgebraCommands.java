@@ -75,7 +75,7 @@ public final class SetAlgebraCommands implements Family {
             throw CommandException.NUMKEYS_NOT_POSITIVE;
         }
         if (numkeys.toLong() > call.count() - 2) {
-            throw CommandException.INVALID_NUMKEYS;
+            throw CommandException.NUMKEYS_EXCEEDS_ARGUMENTS;
         }
         int keys = (int) numkeys.toLong();
         long limit = 0;
@@ -186,7 +186,7 @@ public final class SetAlgebraCommands implements Family {
         while (sets.next()) {
             var member = sets.member();
             bytes += (long) keyCount * member.length(); // each set hashes and compares it
-            call.expectBytes(bytes);
+            call.expectBytesCopied(bytes);
             boolean isShared = true;
             for (int i = 0; i < keyCount && isShared; i++) {
                 isShared = i == smallest || sets.has(i, member);
@@ -210,7 +210,7 @@ public final class SetAlgebraCommands implements Family {
             while (sets.next()) {
                 var member = sets.member();
                 bytes += member.length();
-                call.expectBytes(bytes);
+                call.expectBytesCopied(bytes);
                 result.add(member);
             }
         }
@@ -219,6 +219,6 @@ public final class SetAlgebraCommands implements Family {
     private static void subtract(Call call, int firstKeyIndex, Members result) {
         var sets = openSets(call, firstKeyIndex, call.count() - firstKeyIndex);
         call.expectWork((long) sets.sourceCount() * sets.memberCount(0));
-        sets.visitDifference(call::expectBytes, result::visit);
+        sets.visitDifference(call::expectBytesCopied, result::visit);
     }
 }

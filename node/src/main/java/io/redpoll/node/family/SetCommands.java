@@ -206,7 +206,7 @@ public final class SetCommands implements Family {
             return;
         }
         var member = set.randomMember();
-        call.expectReply(member.length(), 1);
+        call.expectReplySize(member.length(), 1);
         call.reply().bulk(member);
         call.journalAs(3).bulk(JournalKeywords.SREM);
         call.journalRecord().bulk(call.at(1));
@@ -280,7 +280,7 @@ public final class SetCommands implements Family {
         for (var all = members.get(); all.next(); ) {
             bytes += all.elementName().length();
         }
-        call.expectReply(bytes, count);
+        call.expectReplySize(bytes, count);
         call.reply().set(count);
         for (var all = members.get(); all.next(); ) {
             call.reply().bulk(all.elementName());

@@ -246,7 +246,7 @@ public final class SortCommands implements Family {
         while (elements.next()) {
             bytes += (1L + getPatternCount) * elements.elementName().length()
                     + patternBytes; // each pattern makes a key of it
-            call.expectBytes(bytes);
+            call.expectBytesCopied(bytes);
             rows.add(elements.elementName());
         }
     }
@@ -260,7 +260,7 @@ public final class SortCommands implements Family {
         for (int i = 0; i < rows.count(); i++) {
             var text = by == null ? rows.element(i) : by.valueFor(call, rows, i);
             bytes += text == null ? 0 : text.length();
-            call.expectBytes(bytes);
+            call.expectBytesCopied(bytes);
             if (alpha) {
                 rows.setSortText(i, text);
             } else {
@@ -297,7 +297,7 @@ public final class SortCommands implements Family {
     private static void replyResult(Call call, SortOptions wanted, SortRows rows) {
         long[] bytes = {0};
         forEachResultValue(call, wanted, rows, value -> bytes[0] += value == null ? 0 : value.length());
-        call.expectReply(bytes[0], wanted.resultValueCount());
+        call.expectReplySize(bytes[0], wanted.resultValueCount());
         var reply = call.reply();
         reply.array(wanted.resultValueCount());
         forEachResultValue(call, wanted, rows, value -> {
@@ -316,11 +316,11 @@ public final class SortCommands implements Family {
             var none = new Slice();
             forEachResultValue(call, wanted, rows, value -> {
                 values.add(value == null ? none : value);
-                call.expectBytes(values.elementBytes());
+                call.expectBytesCopied(values.elementBytes());
             });
             call.reply().integer(values.count());
             journal(call, values, target);
-            call.memory().reserve(values.elementBytes()); // for the list
+            call.memory().reserveOffHeap(values.elementBytes()); // for the list
             if (values.count() == 0) {
                 call.keys().delete(target);
                 return;

@@ -79,9 +79,9 @@ final class SortPattern {
         Memory.copy(pattern, 0, keyName.address(), starIndex);
         Memory.copy(element.address(), keyName.address() + starIndex, element.length());
         Memory.copy(pattern, starIndex + 1, keyName.address() + starIndex + element.length(), end - starIndex - 1);
-        call.data()
+        call.dataAccess()
                 .setReadsRemoveExpiredKeys(
-                        call.data().mayReadChangeData()); // SORT is a write, but only reads these keys
+                        call.dataAccess().mayReadChangeData()); // SORT is a write, but only reads these keys
         return arrowIndex < 0 ? readString(call, keyName) : readHashField(call, keyName, field);
     }
 

@@ -5,8 +5,8 @@ import static io.redpoll.node.command.Command.writes;
 import static io.redpoll.node.command.Flag.GROWS;
 import static io.redpoll.node.error.CommandException.LIMIT_NEGATIVE;
 import static io.redpoll.node.error.CommandException.NOT_AN_INTEGER;
-import static io.redpoll.node.error.CommandException.NOT_A_WEIGHT;
 import static io.redpoll.node.error.CommandException.SYNTAX;
+import static io.redpoll.node.error.CommandException.WEIGHT_NOT_A_FLOAT;
 
 import io.redpoll.node.command.Call;
 import io.redpoll.node.command.Command;
@@ -103,7 +103,7 @@ public final class SortedSetAlgebraCommands implements Family {
                 var text = options.value();
                 weights[i] = Doubles.parse(text.address(), text.length());
                 if (Double.isNaN(weights[i])) {
-                    throw NOT_A_WEIGHT;
+                    throw WEIGHT_NOT_A_FLOAT;
                 }
             }
             return weights;
@@ -126,7 +126,8 @@ public final class SortedSetAlgebraCommands implements Family {
             switch (operation) {
                 case UNION -> union(result);
                 case INTER -> intersect(result);
-                case DIFF -> sources.visitDifference(call::expectBytes, member -> result.put(member, sources.score()));
+                case DIFF ->
+                    sources.visitDifference(call::expectBytesCopied, member -> result.put(member, sources.score()));
             }
             result.sort();
         }
@@ -166,7 +167,7 @@ public final class SortedSetAlgebraCommands implements Family {
         private Slice currentMember() {
             var member = sources.member();
             processedBytes += (long) sourceOrder.length * member.length();
-            call.expectBytes(processedBytes);
+            call.expectBytesCopied(processedBytes);
             return member;
         }
 

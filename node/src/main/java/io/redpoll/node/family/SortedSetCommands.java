@@ -6,8 +6,8 @@ import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.GROWS;
 import static io.redpoll.node.error.CommandException.GT_LT_NX_CONFLICT;
 import static io.redpoll.node.error.CommandException.INCR_NEEDS_SINGLE_PAIR;
-import static io.redpoll.node.error.CommandException.NX_AND_XX;
-import static io.redpoll.node.error.CommandException.RESULT_NOT_A_NUMBER;
+import static io.redpoll.node.error.CommandException.NX_XX_CONFLICT;
+import static io.redpoll.node.error.CommandException.RESULTING_SCORE_IS_NAN;
 import static io.redpoll.node.error.CommandException.SYNTAX;
 
 import io.redpoll.node.command.Call;
@@ -84,7 +84,7 @@ public final class SortedSetCommands implements Family {
 
     private static void checkZaddFlags(int flags, int argumentCount) {
         if ((flags & NX) != 0 && (flags & XX) != 0) {
-            throw NX_AND_XX;
+            throw NX_XX_CONFLICT;
         }
         if (Integer.bitCount(flags & (GT | LT | NX)) > 1) {
             throw GT_LT_NX_CONFLICT;
@@ -132,7 +132,7 @@ public final class SortedSetCommands implements Family {
         double before = set.score(member);
         double after = Double.isNaN(before) ? by : before + by;
         if (Double.isNaN(after)) {
-            throw RESULT_NOT_A_NUMBER;
+            throw RESULTING_SCORE_IS_NAN;
         }
         if (!allows(flags, before, after)) {
             call.reply().nil();

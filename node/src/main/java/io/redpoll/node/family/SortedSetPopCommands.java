@@ -81,7 +81,7 @@ public final class SortedSetPopCommands implements Family {
         for (int i = 0; i < popCount && set.next(); i++) {
             bytes += set.member().length();
         }
-        call.expectReply(bytes, 2L * popCount);
+        call.expectReplySize(bytes, 2L * popCount);
     }
 
     /// Replies with members from one end of the opened set, and removes them.

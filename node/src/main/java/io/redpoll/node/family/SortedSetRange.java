@@ -1,8 +1,8 @@
 package io.redpoll.node.family;
 
+import static io.redpoll.node.error.CommandException.INVALID_LEX_RANGE;
 import static io.redpoll.node.error.CommandException.INVALID_SCORE_RANGE;
 import static io.redpoll.node.error.CommandException.NOT_AN_INTEGER;
-import static io.redpoll.node.error.CommandException.NOT_A_LEX_RANGE;
 
 import io.redpoll.node.store.SortedSets;
 import io.redpoll.platform.bytes.Doubles;
@@ -101,7 +101,7 @@ final class SortedSetRange {
         if (end.length() == 1 && (first == '-' || first == '+')) {
             return false;
         }
-        throw NOT_A_LEX_RANGE;
+        throw INVALID_LEX_RANGE;
     }
 
     /// Finds the ranks of the range in the opened set; then [#fromRank()] and [#count()] return them.

@@ -195,7 +195,7 @@ public final class SortedSetRangeCommands implements Family {
             long bytes = 0;
             for (long left = range.count(); left > 0 && set.next(); left--) {
                 bytes += set.member().length();
-                call.expectBytes(bytes);
+                call.expectBytesCopied(bytes);
                 result.put(set.member(), set.score());
             }
             result.sort();

@@ -51,7 +51,7 @@ public final class StreamCommands implements Family {
         }
         var wanted = call.at(idAt);
         boolean isOpen = wanted.is("*");
-        if (isOpen && options.hasProducer() && call.isFromServer()) {
+        if (isOpen && options.hasProducer() && call.isReplicatedOrReplayed()) {
             call.reply().nil(); // the master has detected a duplicate: it names the ids of new entries
             return;
         }
@@ -109,7 +109,7 @@ public final class StreamCommands implements Family {
     /// Refuses IDMP with an explicit id, because such an entry cannot be added twice anyway. Commands from other
     /// servers are exempt, because servers always send explicit ids.
     private static void refuseIdmpWithExplicitId(Call call, StreamTrimOptions options) {
-        if (options.hasProducer() && !call.isFromServer()) {
+        if (options.hasProducer() && !call.isReplicatedOrReplayed()) {
             throw CommandException.error("syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs");
         }
     }
@@ -401,7 +401,7 @@ public final class StreamCommands implements Family {
             throw CommandException.NO_SUCH_KEY;
         }
         var content = stream.content();
-        if (id.isBefore(content.maxDeletedId()) && !call.isFromServer()) { // former versions accepted it
+        if (id.isBefore(content.maxDeletedId()) && !call.isReplicatedOrReplayed()) { // former versions accepted it
             throw CommandException.SETID_BELOW_STORED_DELETED_ID;
         }
         if (content.length() > 0) {

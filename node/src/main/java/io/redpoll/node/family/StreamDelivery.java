@@ -74,7 +74,7 @@ final class StreamDelivery {
         if (bytes > RESERVED_BYTES_MAX && !call.cannotBeRefused()) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
-        call.memory().reserve(bytes);
+        call.memory().reserveOffHeap(bytes);
     }
 
     /// Reserves the memory to read the first entry of each stream. Call it before the command changes anything.

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
 import static io.redpoll.node.command.Flag.FAST;
@@ -28,7 +28,7 @@ public final class StreamGroupCommands implements Family {
         return Group.STREAM;
     }
 
-    final Command xgroup = holdsSubcommands("xgroup")
+    final Command xgroup = declareContainer("xgroup")
             .does("Commands for the consumer groups of streams.")
             .since("5.0.0", "Depends on the subcommand.")
             .asContainer();
@@ -209,9 +209,9 @@ public final class StreamGroupCommands implements Family {
     }
 
     final Command xgroupHelp = runs("xgroup|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 
     final Command xack = writes("xack key group id [id ...]", FAST)
             .does("Acknowledges entries for a group: they are not pending any more.")

@@ -1,6 +1,6 @@
 package io.redpoll.node.family;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -31,7 +31,7 @@ public final class StreamInfoCommands implements Family {
         return Group.STREAM;
     }
 
-    final Command xinfo = holdsSubcommands("xinfo")
+    final Command xinfo = declareContainer("xinfo")
             .does("Commands that describe streams.")
             .since("5.0.0", "Depends on the subcommand.")
             .asContainer();
@@ -257,7 +257,7 @@ public final class StreamInfoCommands implements Family {
     }
 
     final Command xinfoHelp = runs("xinfo|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -156,7 +156,7 @@ public final class StreamPendingCommands implements Family {
             return;
         }
         delivery.ensureConsumerExists();
-        int recorded = call.recordedCommandCount();
+        int recorded = call.journalledCommandCount();
         int mark = call.reply().size();
         int shown = 0;
         for (int i = 0; i < asked.ids.length; i++) {
@@ -168,7 +168,7 @@ public final class StreamPendingCommands implements Family {
             }
         }
         call.reply().insertArrayHeader(mark, shown);
-        if (isLastSet && call.recordedCommandCount() == recorded) {
+        if (isLastSet && call.journalledCommandCount() == recorded) {
             delivery.journalLastDeliveredId();
         }
         delivery.markStreamChanged();

@@ -102,7 +102,7 @@ public final class StreamProducerCommands implements Family {
         if (!stream.openForWrite(call.at(1))) {
             throw CommandException.NO_SUCH_KEY;
         }
-        if (!call.isFromServer()) {
+        if (!call.isReplicatedOrReplayed()) {
             if (!stream.hasEntry(entry)) {
                 throw CommandException.error("No such message in stream");
             }

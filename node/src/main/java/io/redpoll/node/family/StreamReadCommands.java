@@ -102,7 +102,7 @@ public final class StreamReadCommands implements Family {
         if (found > 0) {
             insertReplyHeader(call, mark, found);
         } else if (reading.timeoutMs != NO_BLOCK && call.mayAwaitKeys()) {
-            call.markRecordComplete(); // it may have created consumers, and the wait can be refused
+            call.markJournalRecordComplete(); // it may have created consumers, and the wait can be refused
             call.control()
                     .blockOnKeys(
                             call,
@@ -155,7 +155,7 @@ public final class StreamReadCommands implements Family {
                 throw SYNTAX;
             }
             if (isXreadgroup && groupNameIndex == 0) {
-                throw CommandException.MISSING_GROUP;
+                throw CommandException.MISSING_GROUP_OPTION;
             }
             afterIds = new StreamId[streamCount];
             nextClaimableAtMs = new long[streamCount];
@@ -319,7 +319,7 @@ public final class StreamReadCommands implements Family {
                 steps += lookupSteps(call, afterIds[i]);
                 call.expectWork(steps);
                 long entrySteps = StreamDelivery.STEPS_PER_DELIVERY + stream.replySteps();
-                if (wanted <= Call.STEPS_ON_LOOP_MAX / entrySteps / streamCount && !hasClaimOption()) {
+                if (wanted <= Call.EVENT_LOOP_WORK_MAX / entrySteps / streamCount && !hasClaimOption()) {
                     continue;
                 }
                 var group = stream.content().findGroup(call.at(groupNameIndex));

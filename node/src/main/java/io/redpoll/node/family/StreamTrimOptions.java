@@ -58,7 +58,7 @@ final class StreamTrimOptions {
         }
         if (options.hasLimit && !options.isApproximate) {
             if (!call.cannotBeRefused()) {
-                throw CommandException.LIMIT_NOT_APPROXIMATE;
+                throw CommandException.LIMIT_NEEDS_APPROXIMATE_TRIM;
             }
             options.limit = 0; // Redis makes the threshold exact for its replicas and files, but keeps the LIMIT
         }
@@ -122,7 +122,7 @@ final class StreamTrimOptions {
 
     private void advanceToThreshold(Call call) {
         if (hasTrimStrategy) {
-            throw CommandException.MAXLEN_AND_MINID;
+            throw CommandException.MAXLEN_MINID_CONFLICT;
         }
         hasTrimStrategy = true;
         endIndex++;

@@ -60,7 +60,7 @@ public final class StringCommands implements Family {
         if (value == null) {
             call.reply().nil();
         } else {
-            call.expectReply(value.length(), 1);
+            call.expectReplySize(value.length(), 1);
             call.reply().bulk(value);
         }
     }
@@ -421,7 +421,7 @@ public final class StringCommands implements Family {
     }
 
     private void requireAllowedLength(Call call, long bytes) {
-        if (bytes > stringBytesMax.getAsLong() && !call.isFromServer()) {
+        if (bytes > stringBytesMax.getAsLong() && !call.isReplicatedOrReplayed()) {
             throw STRING_TOO_LONG;
         }
         requireMemory(call, bytes);
@@ -430,15 +430,15 @@ public final class StringCommands implements Family {
     /// Refuses a string length that does not fit into `maxmemory` or into the process. Even a short command such as
     /// SETBIT can ask for a huge string.
     static void requireMemory(Call call, long length) {
-        if (!call.data().fitsMaxmemory(length) && !call.cannotBeRefused()) {
+        if (!call.dataAccess().fitsMaxmemory(length) && !call.cannotBeRefused()) {
             throw STRING_TOO_LONG;
         }
         if (length > SMALL_STRING_BYTES_MAX) {
             long added = length - call.strings().length(call.at(1));
-            if (added > 0 && !call.cannotBeRefused() && !call.control().isBelowCeiling(added)) {
+            if (added > 0 && !call.cannotBeRefused() && !call.control().fitsInProcessMemory(added)) {
                 throw CommandException.OUT_OF_MEMORY;
             }
-            call.memory().reserve(added);
+            call.memory().reserveOffHeap(added);
         }
     }
 
@@ -544,7 +544,7 @@ public final class StringCommands implements Family {
         if (value == null || length == 0 || start > end) {
             call.reply().bulk(0, 0);
         } else {
-            call.expectBytes(end - start + 1);
+            call.expectBytesCopied(end - start + 1);
             call.reply().bulk(value.address() + start, (int) (end - start + 1));
         }
     }
@@ -563,7 +563,7 @@ public final class StringCommands implements Family {
     /// with zeros.
     static void expectGrowthWork(Call call, long length) {
         if (length > SMALL_STRING_BYTES_MAX) {
-            call.expectBytes(length - call.strings().length(call.at(1)));
+            call.expectBytesCopied(length - call.strings().length(call.at(1)));
         }
     }
 

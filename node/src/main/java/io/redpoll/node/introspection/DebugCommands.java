@@ -80,7 +80,7 @@ public final class DebugCommands implements Family {
         if (!accessPolicy
                 .get()
                 .allowsClient(isLocal(
-                        call.session().delegation().client().connection().remoteAddress()))) {
+                        call.session().delegation().clientSession().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
         var word = Ascii.toLowerCase(call.at(1).toString());

@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -50,7 +50,7 @@ public final class HotKeysCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command hotkeys = holdsSubcommands("hotkeys")
+    final Command hotkeys = declareContainer("hotkeys")
             .does("Commands that search for hot keys.")
             .since("8.6.0", "Depends on the subcommand.")
             .asContainer();
@@ -334,7 +334,7 @@ public final class HotKeysCommands implements Family {
     }
 
     final Command hotkeysHelp = runs("hotkeys|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("8.6.1", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -47,7 +47,7 @@ public final class LatencyCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command latency = holdsSubcommands("latency")
+    final Command latency = declareContainer("latency")
             .does("Commands about latency.")
             .since("2.8.13", "Depends on the subcommand.")
             .asContainer();
@@ -199,7 +199,7 @@ public final class LatencyCommands implements Family {
     }
 
     final Command latencyHelp = runs("latency|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("2.8.13", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

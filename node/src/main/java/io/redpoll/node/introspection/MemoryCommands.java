@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -39,7 +39,7 @@ public final class MemoryCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command memory = holdsSubcommands("memory")
+    final Command memory = declareContainer("memory")
             .does("Commands about memory.")
             .since("4.0.0", "Depends on the subcommand.")
             .asContainer();
@@ -214,7 +214,7 @@ public final class MemoryCommands implements Family {
     }
 
     final Command memoryHelp = runs("memory|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("4.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -40,7 +40,7 @@ final class Populate {
         }
         long bufferBytes = 2 * size; // the value, and the request that contains it
         call.session().requireOffHeapRoom(bufferBytes);
-        call.memory().reserve(bufferBytes);
+        call.memory().reserveOffHeap(bufferBytes);
         try (var client = internalClients.open();
                 var arena = Arena.ofConfined()) {
             var padded = new Slice().point(SwappablePages.allocate(size, arena), (int) size);
@@ -79,7 +79,7 @@ final class Populate {
     /// Stops at the first error, except for keys that belong to another node.
     private static void runBatch(InternalClient client, int database) throws InterruptedException {
         var error = ReplyReader.firstError(
-                client.runForReplies(database), text -> text.startsWith("MOVED ") || text.startsWith("ASK "));
+                client.runAndCollectReplies(database), text -> text.startsWith("MOVED ") || text.startsWith("ASK "));
         if (!error.isEmpty()) {
             throw new CommandException(error);
         }

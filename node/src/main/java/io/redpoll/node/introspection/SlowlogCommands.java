@@ -1,6 +1,6 @@
 package io.redpoll.node.introspection;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -31,7 +31,7 @@ public final class SlowlogCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command slowlog = holdsSubcommands("slowlog")
+    final Command slowlog = declareContainer("slowlog")
             .does("Commands for the log of slow commands.")
             .since("2.2.12", "Depends on the subcommand.")
             .asContainer();
@@ -76,11 +76,11 @@ public final class SlowlogCommands implements Family {
     }
 
     final Command slowlogHelp = runs("slowlog|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("6.2.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 
-    final Command commandlog = holdsSubcommands("commandlog")
+    final Command commandlog = declareContainer("commandlog")
             .does("Commands for the logs of slow commands, large requests and large replies.")
             .since("8.1.0", "Depends on the subcommand.")
             .asContainer();
@@ -121,9 +121,9 @@ public final class SlowlogCommands implements Family {
     }
 
     final Command commandlogHelp = runs("commandlog|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("8.1.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 
     private CommandLog logOfType(Slice type) {
         if (type.is("SLOW")) {

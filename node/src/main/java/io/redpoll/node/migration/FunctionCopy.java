@@ -76,7 +76,7 @@ final class FunctionCopy {
             client.commandBuffer().array(2);
             client.commandBuffer().bulk("FUNCTION");
             client.commandBuffer().bulk("DUMP");
-            var functions = client.runForReplies(SlotReceiver.DATABASE);
+            var functions = client.runAndCollectReplies(SlotReceiver.DATABASE);
             command.array(4);
             command.bulk("FUNCTION");
             command.bulk("RESTORE");

@@ -254,7 +254,7 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private static Outcome failedOutcome(InternalClient client, String error) {
-        return new Outcome(error, false, client.writtenPosition());
+        return new Outcome(error, false, client.lastWriteJournalPosition());
     }
 
     /// Moves the keys over this connection. Afterwards the connection is kept for reuse, or closed if there was an
@@ -284,7 +284,7 @@ public final class KeyMigrator implements AutoCloseable {
             }
         }
         return new Outcome(
-                refused == null ? progress.error : refused, progress.anyKeyExisted, client.writtenPosition());
+                refused == null ? progress.error : refused, progress.anyKeyExisted, client.lastWriteJournalPosition());
     }
 
     private void keepConnectionForReuse(HostAndPort address, MigrationTarget target) {
@@ -581,7 +581,7 @@ public final class KeyMigrator implements AutoCloseable {
         for (var word : words) {
             client.commandBuffer().bulk(word);
         }
-        var reply = client.runForReplies(database);
+        var reply = client.runAndCollectReplies(database);
         var text = new Slice().point(reply.address(), reply.size());
         if (text.at(0) == '-') {
             throw new Refused(

@@ -58,7 +58,7 @@ public final class MigrateCommands implements Family {
             .keysFoundBy(MigrateCommands::keysOfMigrate)
             .keyAccess(KeyAccess.TAKES, KeyAccess.TAKES)
             .extraCategories(Category.DANGEROUS)
-            .staysOnLoop()
+            .staysOnEventLoop()
             .by(this::migrate);
 
     /// Replies with OK when the other server has the keys and they are deleted here; with NOKEY if none of them exists;
@@ -86,8 +86,8 @@ public final class MigrateCommands implements Family {
             session.connection().execute(() -> {
                 heapAccount.release(bytes);
                 session.replyDependencies()
-                        .noteWrittenPosition(
-                                Math.max(session.replyDependencies().writtenPosition(), outcome.writtenPosition()));
+                        .noteLastWritePosition(
+                                Math.max(session.replyDependencies().lastWritePosition(), outcome.writtenPosition()));
                 session.replyDependencies().noteDataRead(masterPeriodAtStart);
                 session.replyAndWake(reply -> {
                     if (outcome.error() == null) {
@@ -105,7 +105,7 @@ public final class MigrateCommands implements Family {
             return keyMigrator.run(options);
         } catch (RuntimeException | AssertionError bug) {
             LOG.log(Level.SEVERE, "MIGRATE failed", bug);
-            return new KeyMigrator.Outcome(CommandException.INTERNAL.getMessage(), false, 0);
+            return new KeyMigrator.Outcome(CommandException.INTERNAL_ERROR.getMessage(), false, 0);
         }
     }
 

@@ -105,7 +105,7 @@ final class SlotChanges implements AutoCloseable {
 
     /// Notes that a part of an omitted key was copied. Its slot is still locked, and all its records have been read.
     void onValuePartCopied(PartialCopy copy) {
-        partialCopy = copy.isCompleteOrBroken() ? null : copy;
+        partialCopy = copy.isCompleteOrAbandoned() ? null : copy;
         if (copy.isComplete()) {
             onKeyCopied(copy.key().toBytes());
         }

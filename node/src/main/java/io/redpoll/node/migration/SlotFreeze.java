@@ -41,7 +41,7 @@ final class SlotFreeze {
     synchronized void begin(List<SlotRange> slots) {
         frozenSlots = slots;
         frozenAtNs = clock.nowNs();
-        pauses.begin(ServingState.SLOTS_FROZEN);
+        pauses.beginPause(ServingState.SLOTS_FROZEN);
         servingState.setFrozenSlots(slots);
     }
 
@@ -65,7 +65,7 @@ final class SlotFreeze {
                 "Slots " + slots + " may already belong to the target, but the sentinels have not confirmed that");
         committingMigration = null;
         servingState.restrict(ServingState.SLOTS_IN_DOUBT);
-        pauses.end(ServingState.SLOTS_FROZEN);
+        pauses.endPause(ServingState.SLOTS_FROZEN);
         LOG.log(
                 Level.WARNING,
                 "The sentinels have not confirmed who owns slots {0}: commands on them fail until a majority answers",
@@ -85,7 +85,7 @@ final class SlotFreeze {
         frozenSlots = List.of();
         committingMigration = null;
         servingState.setFrozenSlots(frozenSlots);
-        pauses.end(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT);
+        pauses.endPause(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT);
         return clock.nowNs() - frozenAtNs;
     }
 }

@@ -317,7 +317,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         private void confirm(InternalClient writer) {
-            if (!awaitDurable(writer.writtenPosition())) {
+            if (!awaitDurable(writer.lastWriteJournalPosition())) {
                 refuseIfFailed(NOT_DURABLE);
                 return;
             }
@@ -348,7 +348,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                 refusal = deleteOldKeys(writer, slot);
             }
             // Check durability now as well as at the end, so that a long copy is not made in vain.
-            return refusal.isEmpty() && !awaitDurable(writer.writtenPosition()) ? NOT_DURABLE : refusal;
+            return refusal.isEmpty() && !awaitDurable(writer.lastWriteJournalPosition()) ? NOT_DURABLE : refusal;
         }
 
         /// Deletes keys that remain from an earlier attempt.
@@ -376,7 +376,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private static String run(InternalClient writer) {
             try {
-                var error = ReplyReader.firstError(writer.runForRepliesWhile(DATABASE, Receiving::mayContinue));
+                var error = ReplyReader.firstError(writer.runAndCollectRepliesWhile(DATABASE, Receiving::mayContinue));
                 return error.isEmpty() && Context.current().isCancelled() ? TRANSFER_ENDED : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);

@@ -187,7 +187,7 @@ final class SlotSender implements AutoCloseable {
     private void sendInParts(int slot, byte[] name) throws IOException, InterruptedException {
         var copy = migrationBuffer.beginPartialCopy(keyBytes.copyOf(name), access);
         migrationBuffer.addUnlink(name);
-        while (!copy.isCompleteOrBroken()) {
+        while (!copy.isCompleteOrAbandoned()) {
             sendJournalChanges();
             var slowCommand = lockSlot(slot);
             try {
@@ -201,7 +201,7 @@ final class SlotSender implements AutoCloseable {
             } finally {
                 unlockSlot(slot, slowCommand);
             }
-            sendBufferedIfFull(copy.isCatchingUp() ? noRateLimit : rateLimit);
+            sendBufferedIfFull(copy.isPastOriginalSize() ? noRateLimit : rateLimit);
         }
     }
 

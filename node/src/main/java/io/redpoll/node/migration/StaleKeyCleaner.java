@@ -76,7 +76,7 @@ public final class StaleKeyCleaner {
     /// @return how many there were
     long deleteStaleKeys(int... slots) throws TooManyClientsException, InterruptedException {
         long count = 0;
-        try (var client = internalClients.open().onlyForStaleKeys()) {
+        try (var client = internalClients.open().restrictToMovedAwaySlots()) {
             for (int slot : slots) {
                 for (int some = deleteBatch(client, slot); some > 0; some = deleteBatch(client, slot)) {
                     count += some;
@@ -96,6 +96,6 @@ public final class StaleKeyCleaner {
     }
 
     private static boolean tryUnlink(InternalClient client) throws InterruptedException {
-        return ReplyReader.firstError(client.runForReplies(DATABASE)).isEmpty();
+        return ReplyReader.firstError(client.runAndCollectReplies(DATABASE)).isEmpty();
     }
 }

@@ -131,7 +131,7 @@ public final class DataLoader {
             var received = new ReceivedLibraries();
             run(load, received::add);
             onStreamDatabase.accept(load.replicationDatabase());
-            return received.texts();
+            return received.sources();
         }
     }
 
@@ -185,11 +185,11 @@ public final class DataLoader {
                     return loadRdb(path, address, size, into, false);
                 }
             });
-            if (replay.failedCount() > 0) {
+            if (replay.failedCommandCount() > 0) {
                 LOG.log(
                         Level.WARNING,
                         "{0} commands of the append-only file failed and were skipped; the first: {1}",
-                        new Object[] {Long.toString(replay.failedCount()), replay.firstFailure()});
+                        new Object[] {Long.toString(replay.failedCommandCount()), replay.firstFailure()});
                 if (!loaded.epochs().starts().isEmpty()) {
                     missingWrites.onWriteSkippedInLoad();
                 }

@@ -199,21 +199,23 @@ public final class DumpCommands implements Family {
             call.requireMemory(bytes);
             var size = new ValueSize(call.streams().chunkLimits());
             if (!reader.readValue(size) || !reader.isAtEnd()) {
-                throw CommandException.BAD_PAYLOAD;
+                throw CommandException.BAD_DUMP_PAYLOAD;
             }
             reserveValue(call, size, payload);
         } catch (RdbException e) {
-            throw CommandException.BAD_PAYLOAD;
+            throw CommandException.BAD_DUMP_PAYLOAD;
         }
     }
 
     private static void reserveValue(Call call, ValueSize size, Slice payload) {
-        call.memory().requireFitsInRecord(size.elementBytesMax());
-        call.expectBytes(size.estimatedBytes());
-        if (!call.cannotBeRefused() && !call.control().isBelowCeiling(size.estimatedBytes())) {
+        call.memory().requireFitsInJournalRecord(size.elementBytesMax());
+        call.expectBytesCopied(size.estimatedBytes());
+        if (!call.cannotBeRefused() && !call.control().fitsInProcessMemory(size.estimatedBytes())) {
             throw CommandException.OUT_OF_MEMORY;
         }
-        call.memory().reserve(size.estimatedBytes() - payload.length()); // every write has room to store its arguments
+        call.memory()
+                .reserveOffHeap(
+                        size.estimatedBytes() - payload.length()); // every write has room to store its arguments
         // Replicas and files may get each entry of a stream as one XADD, so it has the limit of that command.
         call.memory().reserveHeap((long) CommandMemory.BYTES_PER_ARGUMENT * size.streamEntryStringsMax());
     }
@@ -227,7 +229,7 @@ public final class DumpCommands implements Family {
             return;
         }
         call.keys().deleteSilently(key);
-        var value = KeyspaceRdbSink.forPayload(call.data());
+        var value = KeyspaceRdbSink.forPayload(call.dataAccess());
         value.beginValue(key, expiresAt == 0 ? Strings.NO_EXPIRY : expiresAt);
         try (var reader = new RdbReader(payload.address(), payload.length() - RdbFile.PAYLOAD_FOOTER_BYTES)) {
             reader.readValue(value);
@@ -266,7 +268,7 @@ public final class DumpCommands implements Family {
     /// the source relies on that: it may have deleted or changed the key since.
     void restoreAsking(Call call) {
         if (call.session().isOffloaded()
-                && !call.session().delegation().client().connection().isOpen()) {
+                && !call.session().delegation().clientSession().connection().isOpen()) {
             throw CommandException.error("The connection is closed");
         }
         restore(call);

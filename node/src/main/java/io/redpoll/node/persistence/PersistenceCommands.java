@@ -67,17 +67,17 @@ public final class PersistenceCommands implements Family {
             throw CommandException.SAVE_IN_PROGRESS;
         }
         var session = call.session();
-        var work = BackgroundWork.begin(0);
+        var work = BackgroundWork.admit(0);
         session.beginWait(() -> {});
         backgroundExecutor.execute(() -> {
             boolean saved;
             try {
                 saved = saver.save();
             } catch (RuntimeException | Error bug) {
-                work.end();
+                work.release();
                 throw bug;
             }
-            work.endWithReply(
+            work.releaseOnReply(
                     session.connection(),
                     () -> session.replyAndWake(saved ? RespWriter::ok : reply -> reply.error("ERR")));
         });

@@ -258,9 +258,9 @@ public final class Rewriter implements AutoCloseable {
                         clock.nowMs(),
                         rewrite,
                         "",
-                        recovery.libraries().texts());
+                        recovery.libraries().sources());
             case RespSnapshotEncoder text ->
-                text.writeLibraries(recovery.libraries().texts());
+                text.writeLibraries(recovery.libraries().sources());
         }
     }
 

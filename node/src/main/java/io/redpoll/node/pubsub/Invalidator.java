@@ -82,7 +82,7 @@ public final class Invalidator {
     /// Called before a batch of this client's commands, on its event loop.
     public void beginBatch(Session session) {
         currentSession = session;
-        writingSession = session.delegation().client();
+        writingSession = session.delegation().clientSession();
     }
 
     /// Called before a command of the session. Messages to the session wait for [#endCommand()].
@@ -103,7 +103,7 @@ public final class Invalidator {
 
     /// Called before a blocked session is served. Messages to it wait for [#releaseHeldMessages()].
     public void holdMessagesFor(Session blocked) {
-        servedBlockedSession = blocked.delegation().client();
+        servedBlockedSession = blocked.delegation().clientSession();
     }
 
     /// Called when the blocked session has its reply.
@@ -158,7 +158,7 @@ public final class Invalidator {
         if (!command.hasKeys()) {
             return;
         }
-        long id = reader.delegation().client().id();
+        long id = reader.delegation().clientSession().id();
         command.findKeys(call, keyPositions);
         for (int i = 0; i < keyPositions.count(); i++) {
             tracking.table().add(call.at(keyPositions.positionOf(i)), id);

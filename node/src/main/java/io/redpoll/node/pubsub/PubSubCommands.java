@@ -1,6 +1,6 @@
 package io.redpoll.node.pubsub;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.FAST;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -169,7 +169,7 @@ public final class PubSubCommands implements Family {
         call.reply().integer(receivers);
     }
 
-    final Command pubsub = holdsSubcommands("pubsub")
+    final Command pubsub = declareContainer("pubsub")
             .does("Commands that describe channels.")
             .since("2.8.0", "Depends on the subcommand")
             .asContainer();
@@ -226,5 +226,5 @@ public final class PubSubCommands implements Family {
     final Command pubsubHelp = runs("pubsub|help", LOADING, STALE)
             .does("Explains the subcommands.")
             .since("6.2.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -66,7 +66,7 @@ public final class Tracking {
         }
         session.chargeHeap(heapBytes(mode) - heapBytes(session.subscriptions().tracking()));
         if (sessionsWithDisconnectHook.add(session)) {
-            session.onDisconnect(this, () -> {
+            session.addDisconnectTask(this, () -> {
                 disableFor(session);
                 sessionsWithDisconnectHook.remove(session);
             });

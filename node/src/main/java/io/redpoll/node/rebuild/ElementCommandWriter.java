@@ -59,7 +59,7 @@ final class ElementCommandWriter {
         while (fields.next()) {
             if (fields.fieldExpiresAtMs() != Strings.NO_EXPIRY) {
                 betweenCommands.run();
-                begin(HPEXPIREAT, key, 4, out);
+                writeCommandHeader(HPEXPIREAT, key, 4, out);
                 out.bulk(fields.fieldExpiresAtMs());
                 out.bulk(FIELDS);
                 out.bulk(1);
@@ -140,7 +140,7 @@ final class ElementCommandWriter {
         }
     }
 
-    private static void begin(byte[] command, Slice key, int words, RespWriter out) {
+    private static void writeCommandHeader(byte[] command, Slice key, int words, RespWriter out) {
         out.array(2 + words);
         out.bulk(command);
         out.bulk(key);

@@ -75,12 +75,12 @@ public final class PartialCopy {
     }
 
     /// Whether the copy is complete or broken.
-    public boolean isCompleteOrBroken() {
+    public boolean isCompleteOrAbandoned() {
         return state == State.COMPLETE || state == State.BROKEN;
     }
 
     /// Whether the parts so far have the size of the original value, so that the rest is what clients have added.
-    public boolean isCatchingUp() {
+    public boolean isPastOriginalSize() {
         return partsLeft < 0;
     }
 
@@ -101,7 +101,7 @@ public final class PartialCopy {
 
         @Override
         public void onString(int database, Slice name, Slice value, long expiresAtMs, int mark) {
-            if (recordOrMatchType(Type.STRING) && nextPartPosition < value.length()) {
+            if (rememberAndCheckType(Type.STRING) && nextPartPosition < value.length()) {
                 int length = (int) Math.min(partBytes, value.length() - nextPartPosition);
                 out.array(4);
                 out.bulk(JournalKeywords.SETRANGE);
@@ -115,7 +115,7 @@ public final class PartialCopy {
 
         @Override
         public void onCollection(int database, Slice name, ElementIterator value, long expiresAtMs, int mark) {
-            if (!recordOrMatchType(value.type()) || value.moduleType() != null) {
+            if (!rememberAndCheckType(value.type()) || value.moduleType() != null) {
                 return;
             }
             if (type == Type.STREAM && value.count() > 0) {
@@ -129,7 +129,7 @@ public final class PartialCopy {
         }
     }
 
-    private boolean recordOrMatchType(int current) {
+    private boolean rememberAndCheckType(int current) {
         type = type == Type.NONE ? current : type;
         return type == current;
     }

@@ -50,20 +50,20 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private static final int PREFETCH_KEYS_MAX = 64;
 
     /// Slices for more arguments than this are not kept for the next batch.
-    private static final int ARGUMENTS_KEPT_MAX = 1024;
+    private static final int RETAINED_ARGUMENTS_MAX = 1024;
 
     /// A longer record is parsed one command at a time, because each parsed argument takes heap memory.
-    private static final int PARSED_BYTES_MAX = 256 << 10;
+    private static final int PARSE_AT_ONCE_BYTES_MAX = 256 << 10;
 
     private final @Nullable Consumer<String> onCommandFailure;
     private final Clock clock;
-    private final CommandFinder finder;
+    private final CommandFinder commandFinder;
     private final Keyspace keyspace;
     private final ChangeNotifier notifier;
     private final KeyWaits keyWaits;
     private final boolean servesClients;
     private final Access access;
-    private final HeldSlots heldSlots;
+    private final HeldSlots lockedSlots;
     private final LongCommands longCommands;
     private final Call call;
     private final Session session;
@@ -93,20 +93,20 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             @Nullable Consumer<String> onCommandFailure) {
         this.onCommandFailure = onCommandFailure;
         this.clock = clock;
-        this.finder = new CommandFinder(table, true);
+        this.commandFinder = new CommandFinder(table, true);
         this.keyspace = keyspace;
         this.notifier = notifier;
         this.keyWaits = keyWaits;
         this.servesClients = servesClients;
         this.access = keyspace.openAccess();
         this.longCommands = longCommands;
-        this.heldSlots = new HeldSlots(keyspace.locks(), longCommands);
-        heldSlots.disableTimeout();
+        this.lockedSlots = new HeldSlots(keyspace.locks(), longCommands);
+        lockedSlots.disableTimeout();
         this.session = Session.withoutClient(
                 Caller.REPLAY, DiscardingConnection.INSTANCE, new RespWriter(UnpooledByteBufAllocator.DEFAULT));
         this.call = new Call(this, access, session, Command.UNKNOWN);
         session.replyLimit().discardAllLargeReplies();
-        call.discardLongRecords();
+        call.discardLongJournalRecords();
         access.setListener(this);
         for (int i = 0; i < PREFETCH_KEYS_MAX; i++) {
             prefetchedKeys[i] = new Slice();
@@ -118,14 +118,14 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// @param db the database in which the first command runs; a SELECT changes it for the following commands
     /// @throws IllegalStateException if the payload is not a command that can be run: the record is damaged, or
     ///     from a newer version
-    public void apply(int db, long address, int length) {
+    public void applyRecord(int db, long address, int length) {
         long end = address + length;
         long next = parseCommands(address, end);
         session.selectDb(db);
         try {
             if (requests.count() == 1 && next == end) {
                 var command = findCommand(0);
-                call.begin(session, command, requests, 0);
+                call.resetForRequest(session, command, requests, 0);
                 lockAndRun(command);
             } else {
                 runAtomically(address, next, end);
@@ -171,22 +171,22 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Tells the event loops not to wait for the locks of this record. They hold only its readers back.
     @Override
-    public void handOffLoop() {
-        if (longCommand == null && servesClients && heldSlots.holdsAny()) {
-            longCommand = longCommands.begin(heldSlots.holdsAll());
-            heldSlots.markLongHold();
+    public void handOffEventLoop() {
+        if (longCommand == null && servesClients && lockedSlots.holdsAny()) {
+            longCommand = longCommands.begin(lockedSlots.holdsAll());
+            lockedSlots.markHeldBySlowCommand();
         }
     }
 
     private void releaseLocks() {
-        heldSlots.release();
+        lockedSlots.release();
         if (!defersInvalidations) {
             sendInvalidations();
         }
         var ended = longCommand;
         if (ended != null) {
             longCommand = null;
-            heldSlots.clearLongHold();
+            lockedSlots.unmarkHeldBySlowCommand();
             ended.end();
         }
     }
@@ -210,8 +210,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         reader.forgetIncompleteRequest();
     }
 
-    /// Applies the complete commands of a snapshot that arrives in parts. FUNCTION LOAD is kept for [#libraries()] if
-    /// the keyspace is not served yet, because functions do not belong to a keyspace.
+    /// Applies the complete commands of a snapshot that arrives in parts. FUNCTION LOAD is kept for
+    /// [#librarySources()] if the keyspace is not served yet, because functions do not belong to a keyspace.
     ///
     /// @return the number of bytes consumed. The caller passes the remaining bytes again, together with the next
     ///     part.
@@ -239,7 +239,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             if (!command.isJournalled()) {
                 throw new IllegalStateException("the snapshot holds '" + command.name + "', which is not a write");
             }
-            call.begin(session, command, requests, 0);
+            call.resetForRequest(session, command, requests, 0);
             if (!servesClients && command.name.equals("function|load")) {
                 libraries.add(call.at(call.count() - 1));
             } else {
@@ -251,8 +251,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// The source code of the function libraries that were in the applied data.
-    public List<byte[]> libraries() {
-        return libraries.texts();
+    public List<byte[]> librarySources() {
+        return libraries.sources();
     }
 
     /// Finds the command that the arguments name.
@@ -260,7 +260,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     /// @param count the number of arguments, including the command name, which comes first
     /// @throws IllegalArgumentException if the command is unknown or has the wrong number of arguments
     Command findCommand(Slice[] arguments, int count) {
-        var command = finder.find(arguments, count);
+        var command = commandFinder.find(arguments, count);
         if (command == Command.UNKNOWN || command.hasSubcommands()) {
             throw new IllegalArgumentException("unknown command '" + arguments[0] + "'");
         }
@@ -271,9 +271,9 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     /// Applies one command of a file.
-    void apply(Command command, int db, Slice[] arguments, int count) {
+    void applyCommand(Command command, int db, Slice[] arguments, int count) {
         session.selectDb(db);
-        call.begin(session, command, arguments, count);
+        call.resetForArguments(session, command, arguments, count);
         lockAndRun(command);
     }
 
@@ -290,11 +290,11 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
             for (int argument = 0; argument < count; argument++) {
                 batch.argument(i, argument, arguments[argument]);
             }
-            apply(batch.command(i), batch.database(i), arguments, count);
+            applyCommand(batch.command(i), batch.database(i), arguments, count);
             afterCommand.run();
         }
-        if (arguments.length > ARGUMENTS_KEPT_MAX) {
-            arguments = Arrays.copyOf(arguments, ARGUMENTS_KEPT_MAX);
+        if (arguments.length > RETAINED_ARGUMENTS_MAX) {
+            arguments = Arrays.copyOf(arguments, RETAINED_ARGUMENTS_MAX);
         }
     }
 
@@ -321,20 +321,20 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void lockAndRun(Command command) {
         requireArity(command);
-        var handler = command.prepare(call); // without locks, so that a slow library delays no reader
+        var handler = command.prepareBeforeLocking(call); // without locks, so that a slow library delays no reader
         if (command.usesUndeclaredKeys) {
-            heldSlots.lockAll();
+            lockedSlots.lockAll();
         } else if (command.hasOneKey() && call.count() > command.firstKey) {
-            heldSlots.lockOnly(call.at(command.firstKey).slot());
+            lockedSlots.lockOnly(call.at(command.firstKey).slot());
         } else if (command.hasKeys()) {
-            heldSlots.begin();
+            lockedSlots.beginSlotSet();
             command.findKeys(call, keyPositions);
             for (int k = 0; k < keyPositions.count(); k++) {
-                heldSlots.add(call.at(keyPositions.positionOf(k)).slot());
+                lockedSlots.add(call.at(keyPositions.positionOf(k)).slot());
             }
-            heldSlots.lockAdded();
+            lockedSlots.lockAddedSlots();
         } else if (command.isWrite) {
-            heldSlots.lockAll();
+            lockedSlots.lockAll();
         }
         try {
             runHeld(command, handler);
@@ -347,7 +347,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private long parseCommands(long from, long end) {
         requests.clear();
         reader.forgetIncompleteRequest();
-        long next = reader.read(from, end, requests, end - from > PARSED_BYTES_MAX ? 1 : Integer.MAX_VALUE);
+        long next = reader.read(from, end, requests, end - from > PARSE_AT_ONCE_BYTES_MAX ? 1 : Integer.MAX_VALUE);
         if (next == from && from < end) {
             throw new IllegalStateException("a record is not a sequence of complete commands: "
                     + (reader.error() == null ? "it ends too early" : reader.error()));
@@ -356,12 +356,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     private Command findCommand(int request) {
-        return requireKnown(
-                finder.find(requests, request),
+        return requireKnownCommand(
+                commandFinder.find(requests, request),
                 commandName.point(requests.address(request, 0), requests.length(request, 0)));
     }
 
-    private static Command requireKnown(Command found, Slice name) {
+    private static Command requireKnownCommand(Command found, Slice name) {
         if (found == Command.UNKNOWN || found.hasSubcommands()) {
             throw new IllegalStateException("a record holds the unknown command '" + name + "'");
         }
@@ -370,28 +370,28 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     /// Locks the slots of the parsed commands, and of those from `next` on, which it parses in their place.
     private void lockRecordSlots(long next, long end) {
-        heldSlots.begin();
-        boolean needsAllSlots = addParsedSlots();
+        lockedSlots.beginSlotSet();
+        boolean needsAllSlots = addSlotsOfParsedCommands();
         for (long at = next; at < end; ) {
             at = parseCommands(at, end);
-            needsAllSlots |= addParsedSlots();
+            needsAllSlots |= addSlotsOfParsedCommands();
         }
         if (needsAllSlots) {
-            heldSlots.lockAll();
+            lockedSlots.lockAll();
         } else {
-            heldSlots.lockAdded();
+            lockedSlots.lockAddedSlots();
         }
     }
 
     /// Returns whether a command needs all slots.
-    private boolean addParsedSlots() {
+    private boolean addSlotsOfParsedCommands() {
         boolean needsAllSlots = false;
         for (int i = 0; i < requests.count(); i++) {
             var command = findCommand(i);
-            call.begin(session, command, requests, i);
+            call.resetForRequest(session, command, requests, i);
             command.findKeys(call, keyPositions);
             for (int k = 0; k < keyPositions.count(); k++) {
-                heldSlots.add(call.at(keyPositions.positionOf(k)).slot());
+                lockedSlots.add(call.at(keyPositions.positionOf(k)).slot());
             }
             needsAllSlots |= command.usesUndeclaredKeys || (!command.hasKeys() && command.isWrite);
         }
@@ -401,7 +401,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private void runParsedCommands(long beganNs) {
         for (int i = 0; i < requests.count(); i++) {
             if (System.nanoTime() - beganNs > LoopLimits.TRANSACTION_NS_MAX) {
-                handOffLoop();
+                handOffEventLoop();
             }
             run(i);
         }
@@ -409,7 +409,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     private void run(int request) {
         var command = findCommand(request);
-        call.begin(session, command, requests, request);
+        call.resetForRequest(session, command, requests, request);
         requireArity(command);
         runHeld(command, command.handler);
     }
@@ -424,14 +424,14 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private void runHeld(Command command, Handler handler) {
         access.beginCommand(session.db(), Access.BEFORE_ANY_EXPIRY);
         if (MemoryCeiling.PROCESS.isOvercommitted()) {
-            handOffLoop();
+            handOffEventLoop();
         }
         call.memory().awaitRoom(0);
         // Clients may have taken the heap while the command waited for its locks.
         access.requireHeapForMasterCommand((long) CommandMemory.BYTES_PER_ARGUMENT * call.count());
         access.setReportsChanges(servesClients && (notifier.isAnyObserverActive() || keyWaits.isActive()));
         if (call.count() > LoopLimits.ARGUMENTS_MAX) {
-            handOffLoop();
+            handOffEventLoop();
         }
         try {
             run(command, handler, call);
@@ -444,7 +444,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         } finally {
             notifier.reportChangedKeys();
             session.reply().clear();
-            if (call.count() > ARGUMENTS_KEPT_MAX) {
+            if (call.count() > RETAINED_ARGUMENTS_MAX) {
                 keyPositions.clear();
                 access.releaseSourceArrays();
             }
@@ -458,8 +458,8 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         } catch (LoadTooLargeException e) {
             throw e; // as an error, it would only skip the command
         } catch (RuntimeException e) {
-            var error = HandlerErrors.of(command, e);
-            throw error == CommandException.INTERNAL ? e : error;
+            var error = HandlerErrors.toErrorReply(command, e);
+            throw error == CommandException.INTERNAL_ERROR ? e : error;
         } finally {
             call.memory().release();
         }
@@ -477,12 +477,12 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
 
     @Override
     public void beforeSlowExpiryWork() {
-        handOffLoop();
+        handOffEventLoop();
     }
 
     @Override
-    public void beforeCopy(long bytes) {
-        call.expectBytes(bytes);
+    public void beforeStringCopy(long bytes) {
+        call.expectBytesCopied(bytes);
         call.memory().awaitRoom(bytes);
     }
 
@@ -509,13 +509,13 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     @Override
     public void flush(int database) {
         if (servesClients) {
-            notifier.flush(database, this::exists);
+            notifier.flushDatabase(database, this::keyExists);
         } else {
             keyspace.flushLocked(database);
         }
     }
 
-    private boolean exists(int database, Slice key) {
+    private boolean keyExists(int database, Slice key) {
         access.beginCommand(database, access.nowMs());
         return access.keys().encodingName(key) != null;
     }
@@ -523,7 +523,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     @Override
     public void swapDatabases(int one, int other) {
         if (servesClients) {
-            notifier.swapDatabases(one, other, this::exists);
+            notifier.swapDatabases(one, other, this::keyExists);
         } else {
             keyspace.swapDatabasesLocked(one, other);
         }
@@ -539,10 +539,10 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         if (onCommandFailure == null) {
             throw new IllegalStateException("a record holds a script");
         }
-        heldSlots.release();
-        heldSlots.lockAll();
+        lockedSlots.release();
+        lockedSlots.lockAll();
         if (script == null) {
-            script = new ReplayedScript(this, session, finder, access);
+            script = new ReplayedScript(this, session, commandFinder, access);
         }
         script.begin(session.db(), clock.nowMs());
         body.accept(script);

@@ -49,7 +49,7 @@ public final class Appliers {
     ///
     /// @param onCommandFailure called with the name and the error of each command that fails
     Applier forFile(Keyspace keyspace, Consumer<String> onCommandFailure) {
-        return create(keyspace, observers.newNotifierForLoad(), onCommandFailure);
+        return create(keyspace, observers.newNotifierForReplay(), onCommandFailure);
     }
 
     private Applier create(Keyspace keyspace, ChangeNotifier notifier, @Nullable Consumer<String> onCommandFailure) {

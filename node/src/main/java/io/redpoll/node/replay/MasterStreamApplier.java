@@ -27,11 +27,11 @@ public final class MasterStreamApplier implements AutoCloseable {
     private static final long RETRY_DELAY_MS = 5;
 
     // Longer command names are truncated in the log.
-    private static final int NAME_BYTES_MAX = 64;
-    private static final int ERROR_BYTES_MAX = 512;
+    private static final int LOGGED_NAME_BYTES_MAX = 64;
+    private static final int LOGGED_ERROR_BYTES_MAX = 512;
 
     /// What masters send besides writes, scripts and messages.
-    private static final Set<String> ALLOWED_NON_WRITES =
+    private static final Set<String> ALLOWED_NON_WRITE_COMMANDS =
             Set.of("ping", "replconf", "multi", "exec", "script|load", "script|flush");
 
     private final Dispatcher dispatcher;
@@ -42,7 +42,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     private final Requests requests = new Requests();
     private final Slice token = new Slice();
     private Session session = newSession();
-    private boolean isAcknowledgementWanted;
+    private boolean isAckRequested;
     private long openTransactionBytes;
 
     /// @param dispatcher for this object alone
@@ -65,7 +65,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// Resets the state, so that the next byte is read as the start of a command.
     ///
     /// @param database the database that the last SELECT chose
-    public void begin(int database) {
+    public void reset(int database) {
         endSession();
         session = newSession();
         reader.reset();
@@ -90,7 +90,8 @@ public final class MasterStreamApplier implements AutoCloseable {
     /// @return the number of bytes consumed by the commands that ran
     /// @throws IllegalStateException if the bytes are not commands, select a database that does not exist, delete
     ///     slots, or make a command, a transaction or a reply too large
-    public long run(long address, long length, BooleanSupplier isCancelled) throws InterruptedException {
+    public long applyCompleteCommands(long address, long length, BooleanSupplier isCancelled)
+            throws InterruptedException {
         if (!CommandMemory.heapHasRoomFor(reader.parsedArgumentCount())) {
             throw new IllegalStateException("it sent a command with too many arguments for the heap");
         }
@@ -154,7 +155,7 @@ public final class MasterStreamApplier implements AutoCloseable {
             boolean isUnknown = command == Command.UNKNOWN || command.hasSubcommands(); // it fails, and is skipped
             if (!command.isJournalled()
                     && !command.has(Flag.MAY_REPLICATE)
-                    && !ALLOWED_NON_WRITES.contains(command.name)
+                    && !ALLOWED_NON_WRITE_COMMANDS.contains(command.name)
                     && !isUnknown) {
                 throw new IllegalStateException("it sent '" + command.name + "', which is not a write");
             }
@@ -163,7 +164,7 @@ public final class MasterStreamApplier implements AutoCloseable {
 
     /// Ends the wait of a command that was held back, so that it can be run again.
     private void cancelWait() {
-        var waiting = session.waiting();
+        var waiting = session.currentWait();
         if (waiting != null) {
             waiting.cancel();
             session.wake();
@@ -200,7 +201,7 @@ public final class MasterStreamApplier implements AutoCloseable {
         int at = 0;
         for (int request = 0; request < count; request++) {
             if (commandName(request).is("REPLCONF")) {
-                isAcknowledgementWanted = true;
+                isAckRequested = true;
                 continue;
             }
             for (long values = 1; values > 0 && at < replies.length(); values--) {
@@ -212,7 +213,7 @@ public final class MasterStreamApplier implements AutoCloseable {
                 byte type = replies.at(at);
                 at = end + 2;
                 if (type == '-') {
-                    reportError(request, token.prefixAsText(ERROR_BYTES_MAX));
+                    reportError(request, token.prefixAsText(LOGGED_ERROR_BYTES_MAX));
                 } else if (type == '*') {
                     values += Math.max(0, token.toLong());
                 } else if (type == '$' && token.toLong() >= 0) {
@@ -224,7 +225,7 @@ public final class MasterStreamApplier implements AutoCloseable {
 
     private void reportError(int request, String error) {
         if (!commandName(request).is("CLUSTER")) { // SYNCSLOTS only reports the state of a slot migration
-            onCommandFailure.accept(commandName(request).prefixAsText(NAME_BYTES_MAX), error);
+            onCommandFailure.accept(commandName(request).prefixAsText(LOGGED_NAME_BYTES_MAX), error);
         }
     }
 
@@ -233,9 +234,9 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     /// Whether the master has asked for an acknowledgement since the last call.
-    public boolean takeAckRequest() {
-        boolean was = isAcknowledgementWanted;
-        isAcknowledgementWanted = false;
+    public boolean getAndClearAckRequested() {
+        boolean was = isAckRequested;
+        isAckRequested = false;
         return was;
     }
 

@@ -11,7 +11,7 @@ public final class ReceivedLibraries {
     /// The heap of a text besides its bytes.
     private static final int TEXT_OVERHEAD_BYTES = 64;
 
-    private final List<byte[]> texts = new ArrayList<>();
+    private final List<byte[]> sources = new ArrayList<>();
     private long heapBytes;
 
     /// Adds a text, which the caller must not change afterwards.
@@ -19,13 +19,13 @@ public final class ReceivedLibraries {
     /// @throws IllegalStateException if the texts are too large for the heap
     public void add(byte[] text) {
         reserveHeap(text.length);
-        texts.add(text);
+        sources.add(text);
     }
 
     /// Like [#add(byte[])], with a copy.
     void add(Slice text) {
         reserveHeap(text.length());
-        texts.add(text.toBytes(Integer.MAX_VALUE));
+        sources.add(text.toBytes(Integer.MAX_VALUE));
     }
 
     private void reserveHeap(long length) {
@@ -35,7 +35,7 @@ public final class ReceivedLibraries {
         }
     }
 
-    public List<byte[]> texts() {
-        return texts;
+    public List<byte[]> sources() {
+        return sources;
     }
 }

@@ -48,7 +48,7 @@ public final class Replay implements AutoCloseable {
     private final Runnable afterCommand;
     private final List<Lane> lanes = new ArrayList<>();
     private final AtomicReference<@Nullable RuntimeException> failure = new AtomicReference<>();
-    private long failedCount;
+    private long failedCommandCount;
     private String firstFailure = "";
 
     public Replay(Appliers appliers, Keyspace keyspace, Compaction compaction) {
@@ -78,7 +78,7 @@ public final class Replay implements AutoCloseable {
             laneOfSlot(arguments[command.firstKey].slot()).batchWithRoom().add(command, db, arguments, count);
         } else {
             awaitAllApplied();
-            serialApplier.apply(command, db, arguments, count);
+            serialApplier.applyCommand(command, db, arguments, count);
             afterCommand.run();
         }
     }
@@ -87,7 +87,7 @@ public final class Replay implements AutoCloseable {
     public void prepareForArguments(int count) {
         if (count > HEAP_BYTES_PER_LANE / CommandMemory.BYTES_PER_ARGUMENT) {
             awaitAllApplied();
-            lanes.forEach(Lane::shrink);
+            lanes.forEach(Lane::shrinkBatches);
         }
     }
 
@@ -100,15 +100,15 @@ public final class Replay implements AutoCloseable {
     }
 
     private synchronized void recordFailure(String error) {
-        if (failedCount == 0) {
+        if (failedCommandCount == 0) {
             firstFailure = error;
         }
-        failedCount++;
+        failedCommandCount++;
     }
 
     /// How many commands failed, for instance LPUSH on a string. They are skipped, as in Redis.
-    public synchronized long failedCount() {
-        return failedCount;
+    public synchronized long failedCommandCount() {
+        return failedCommandCount;
     }
 
     /// Name and error of the first command that failed.
@@ -205,7 +205,7 @@ public final class Replay implements AutoCloseable {
         }
 
         /// Frees the arrays that have grown. Call it after [#awaitAllApplied()].
-        private void shrink() {
+        private void shrinkBatches() {
             currentBatch.shrink();
             idleBatches.forEach(CommandBatch::shrink);
         }

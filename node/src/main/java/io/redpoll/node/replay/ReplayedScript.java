@@ -31,7 +31,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
             return true;
         });
         call = new Call(control, access, () -> startedMs, session, Command.UNKNOWN);
-        call.discardLongRecords();
+        call.discardLongJournalRecords();
         session.delegation().chargeRepliesTo(replay);
     }
 
@@ -63,7 +63,7 @@ final class ReplayedScript implements ScriptCalls, AutoCloseable {
         if (command.has(Flag.NOSCRIPT)) {
             throw CommandException.NOT_ALLOWED_IN_SCRIPT;
         }
-        call.begin(session, command, arguments, count);
+        call.resetForArguments(session, command, arguments, count);
         access.beginCommand(session.db(), Access.BEFORE_ANY_EXPIRY);
         Applier.run(command, command.handler, call);
     }

@@ -8,7 +8,7 @@ public interface StoredLibraries {
     /// For a node without scripting.
     StoredLibraries NONE = new StoredLibraries() {
         @Override
-        public List<byte[]> texts() {
+        public List<byte[]> sources() {
             return List.of();
         }
 
@@ -19,7 +19,7 @@ public interface StoredLibraries {
         public void restore(byte[] text) {}
 
         @Override
-        public boolean hasUnloadedLibrary() {
+        public boolean hasSourceOnlyLibrary() {
             return false;
         }
 
@@ -30,7 +30,7 @@ public interface StoredLibraries {
     };
 
     /// The texts of all libraries. They must not be changed.
-    List<byte[]> texts();
+    List<byte[]> sources();
 
     void clear();
 
@@ -41,7 +41,7 @@ public interface StoredLibraries {
     void restore(byte[] text);
 
     /// Whether a library is kept without its functions.
-    boolean hasUnloadedLibrary();
+    boolean hasSourceOnlyLibrary();
 
     /// Compiles the libraries of a master. Nothing changes until the result is run, which is fast and replaces all
     /// other libraries.

@@ -41,7 +41,7 @@ public final class FailoverPause {
     /// @param alsoReads whether commands that only read wait as well
     /// @return the number of the pause
     synchronized long pauseWrites(long milliseconds, boolean alsoReads) {
-        pauses.begin(
+        pauses.beginPause(
                 alsoReads
                         ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS
                         : ServingState.PAUSED_FOR_HAND_OVER);
@@ -61,7 +61,7 @@ public final class FailoverPause {
     /// Ends the pause with this number, unless another one has replaced it.
     synchronized void endWritePause(long number) {
         if (number == writePauseNumber) {
-            pauses.end(
+            pauses.endPause(
                     isMasterKnown
                             ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS
                             : ServingState.PAUSED_FOR_HAND_OVER);
@@ -72,7 +72,7 @@ public final class FailoverPause {
     synchronized void begin() {
         if (isMasterKnown) {
             isMasterKnown = false;
-            pauses.begin(ServingState.BETWEEN_MASTERS);
+            pauses.beginPause(ServingState.BETWEEN_MASTERS);
             long number = ++electionWaitNumber;
             timer.schedule(() -> timeOutElectionWait(number), ELECTION_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
         }
@@ -84,13 +84,13 @@ public final class FailoverPause {
         if (state.is(ServingState.BETWEEN_MASTERS)) {
             state.liftRestrictions(ServingState.PAUSED_FOR_HAND_OVER);
         } else {
-            pauses.end(ServingState.PAUSED_FOR_HAND_OVER);
+            pauses.endPause(ServingState.PAUSED_FOR_HAND_OVER);
         }
     }
 
     private synchronized void timeOutElectionWait(long number) {
         if (number == electionWaitNumber) {
-            pauses.end(ServingState.BETWEEN_MASTERS);
+            pauses.endPause(ServingState.BETWEEN_MASTERS);
         }
     }
 
@@ -99,6 +99,6 @@ public final class FailoverPause {
         isMasterKnown = true;
         electionWaitNumber++;
         writePauseNumber++;
-        pauses.end(ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS);
+        pauses.endPause(ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS);
     }
 }

@@ -106,7 +106,7 @@ final class ReplicaWaits implements AcknowledgementListener {
         Wait(Session session, boolean durable, int local, int replicas) {
             this.session = session;
             // the journal may have been replaced by a shorter one
-            this.position = Math.min(session.replyDependencies().writtenPosition(), journal.end());
+            this.position = Math.min(session.replyDependencies().lastWritePosition(), journal.end());
             this.durable = durable;
             this.local = local;
             this.replicas = replicas;
@@ -135,7 +135,7 @@ final class ReplicaWaits implements AcknowledgementListener {
             waits.remove(this);
             session.connection().execute(() -> {
                 cancelTimeout();
-                if (session.waiting() == this) {
+                if (session.currentWait() == this) {
                     session.replyAndWake(reply -> write(reply, error));
                 }
             });

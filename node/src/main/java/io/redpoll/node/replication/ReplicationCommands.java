@@ -111,7 +111,7 @@ public final class ReplicationCommands implements Family {
             .by(this::replicaof);
 
     private void beginRoleChange(Session session, Optional<HostAndPort> master) {
-        var work = BackgroundWork.begin(
+        var work = BackgroundWork.admit(
                 master.map(address -> 2L * address.host().length()).orElse(0L));
         boolean isQueued = session.isInMulti();
         if (isQueued) {
@@ -122,7 +122,7 @@ public final class ReplicationCommands implements Family {
         var change = changes.lastChange.thenApplyAsync(_ -> changeRole(master), Thread::startVirtualThread);
         changes.lastChange = change;
         changes.pendingCount++;
-        var _ = change.thenAccept(error -> work.endWithReply(session.connection(), () -> {
+        var _ = change.thenAccept(error -> work.releaseOnReply(session.connection(), () -> {
             if (!isQueued) {
                 session.replyAndWake(reply -> error.ifPresentOrElse(reply::error, reply::ok));
             } else if (--changes.pendingCount == 0) {
@@ -153,7 +153,7 @@ public final class ReplicationCommands implements Family {
         int pendingCount;
 
         static PendingChanges of(Session session) {
-            if (session.waiting() instanceof PendingChanges earlier) {
+            if (session.currentWait() instanceof PendingChanges earlier) {
                 return earlier;
             }
             var changes = new PendingChanges();
@@ -357,6 +357,6 @@ public final class ReplicationCommands implements Family {
 
     /// The position in the journal after the client's last write. The writes of a running script are not included.
     private static long lastWritePosition(Call call) {
-        return call.session().delegation().originSession().replyDependencies().writtenPosition();
+        return call.session().delegation().originSession().replyDependencies().lastWritePosition();
     }
 }

@@ -78,7 +78,7 @@ public final class ShutdownCatchUp {
     ///
     /// @return completes when no write is in progress; never, if a script does not end
     public CompletableFuture<Void> pauseWrites() {
-        pauses.begin(ServingState.SHUTTING_DOWN);
+        pauses.beginPause(ServingState.SHUTTING_DOWN);
         return CompletableFuture.runAsync(
                 writeBarrier::awaitRunningWrites,
                 Thread.ofPlatform().name("pausing").daemon()::start);
@@ -86,7 +86,7 @@ public final class ShutdownCatchUp {
 
     /// Lets writes continue, because the process does not end after all.
     public void resumeWrites() {
-        pauses.end(ServingState.SHUTTING_DOWN);
+        pauses.endPause(ServingState.SHUTTING_DOWN);
     }
 
     private boolean isAnyReplicaLagging() {

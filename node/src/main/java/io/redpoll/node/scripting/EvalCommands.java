@@ -1,6 +1,6 @@
 package io.redpoll.node.scripting;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ALLOW_BUSY;
@@ -172,7 +172,7 @@ public final class EvalCommands implements Family {
         });
     }
 
-    final Command script = holdsSubcommands("script")
+    final Command script = declareContainer("script")
             .does("Commands for cached scripts.")
             .since("2.6.0", "Depends on the subcommand.")
             .asContainer();
@@ -261,7 +261,7 @@ public final class EvalCommands implements Family {
     }
 
     final Command scriptHelp = runs("script|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -1,6 +1,6 @@
 package io.redpoll.node.scripting;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
@@ -161,7 +161,7 @@ public final class FunctionCommands implements Family {
         int keys = ScriptArguments.parseKeyCount(call);
         ScriptArguments.requireRoom(call, memoryBytesMax.getAsLong());
         requireLoaded(library);
-        if (!call.isFromServer()) {
+        if (!call.isReplicatedOrReplayed()) {
             ScriptQuota.requireRoomForVariables();
         }
         scripts.run(call, function.name(), function.flags(), isReadOnly, function.history(), new Scripts.Body() {
@@ -231,7 +231,7 @@ public final class FunctionCommands implements Family {
         library.acquireLock(run);
     }
 
-    final Command function = holdsSubcommands("function")
+    final Command function = declareContainer("function")
             .does("Commands for libraries of functions.")
             .since("7.0.0", "Depends on the subcommand.")
             .asContainer();
@@ -262,11 +262,11 @@ public final class FunctionCommands implements Family {
     }
 
     private static int textBytesMax(Call call) {
-        return call.isFromServer() ? ACCEPTED_TEXT_BYTES_MAX : ScriptCache.TEXT_BYTES_MAX;
+        return call.isReplicatedOrReplayed() ? ACCEPTED_TEXT_BYTES_MAX : ScriptCache.TEXT_BYTES_MAX;
     }
 
     private long heapBytesMax(Call call) {
-        if (call.data().isLoading()) {
+        if (call.dataAccess().isLoading()) {
             return Functions.LOADING_HEAP_BYTES_MAX;
         }
         return call.cannotBeRefused() ? Functions.REPLICATED_HEAP_BYTES_MAX : functions.heapBytesMax();
@@ -307,17 +307,17 @@ public final class FunctionCommands implements Family {
     }
 
     private FunctionLibrary compileLibrary(Call call, Slice source) {
-        if (call.isFromServer()) {
+        if (call.isReplicatedOrReplayed()) {
             AcceptedCodeQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
         }
         var text = LuaString.wrap(ScriptQuota.copy(call, source, textBytesMax(call)));
-        if (call.data().isLoading()) {
+        if (call.dataAccess().isLoading()) {
             return LibraryLoader.loadOrKeepText(text, scripts.engine(), functions);
         }
         if (call.cannotBeRefused()) {
             return LibraryLoader.loadAccepted(text, scripts.engine());
         }
-        return call.isFromServer()
+        return call.isReplicatedOrReplayed()
                 ? LibraryLoader.loadMigrated(text, scripts.engine(), timer)
                 : LibraryLoader.load(text, scripts.engine(), memoryBytesMax.getAsLong(), timer);
     }
@@ -390,7 +390,7 @@ public final class FunctionCommands implements Family {
         long[] heapBytes = {0};
         long startedNs = System.nanoTime();
         parser.read(call.at(2), textBytesMax(call), text -> {
-            if (!call.isFromServer() && System.nanoTime() - startedNs > RESTORE_NS_MAX) {
+            if (!call.isReplicatedOrReplayed() && System.nanoTime() - startedNs > RESTORE_NS_MAX) {
                 throw LibraryLoader.timeoutError();
             }
             var library = loadLibrary(call, text);
@@ -528,7 +528,7 @@ public final class FunctionCommands implements Family {
     }
 
     final Command functionHelp = runs("function|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("7.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -240,7 +240,7 @@ final class LibraryLoader {
         if (!(call.at(2) instanceof LuaFunction body)) {
             throw luaError(call, "second argument to " + REGISTER_FUNCTION_NAME + " must be a function");
         }
-        return createFunction(call, name, body, ScriptFlags.NONE, null);
+        return createFunction(call, name, body, ScriptFlags.DECLARED_EMPTY, null);
     }
 
     private FunctionLibrary.Function parseNamedArguments(HostCall call) {
@@ -253,7 +253,7 @@ final class LibraryLoader {
         @Nullable LuaString name = null;
         @Nullable LuaString description = null;
         @Nullable LuaFunction body = null;
-        var flags = ScriptFlags.NONE;
+        var flags = ScriptFlags.DECLARED_EMPTY;
         for (int slot = given.nextSlot(-1); slot >= 0; slot = given.nextSlot(slot)) {
             if (!(given.keyAt(slot) instanceof LuaString key)) {
                 throw luaError(call, "named argument key given to " + REGISTER_FUNCTION_NAME + " is not a string");
@@ -308,7 +308,7 @@ final class LibraryLoader {
                     call,
                     "flags argument to " + REGISTER_FUNCTION_NAME + " must be a table representing function flags");
         }
-        var flags = ScriptFlags.NONE;
+        var flags = ScriptFlags.DECLARED_EMPTY;
         for (int i = 1; table.get(i) != null; i++) {
             if (!(table.get(i) instanceof LuaString word)) {
                 throw luaError(call, "unknown flag given");

@@ -16,7 +16,7 @@ public final class LibraryStorage implements StoredLibraries {
     }
 
     @Override
-    public List<byte[]> texts() {
+    public List<byte[]> sources() {
         return functions.texts();
     }
 
@@ -33,7 +33,7 @@ public final class LibraryStorage implements StoredLibraries {
     }
 
     @Override
-    public boolean hasUnloadedLibrary() {
+    public boolean hasSourceOnlyLibrary() {
         return functions.libraries().stream()
                 .anyMatch(library -> library.functions().isEmpty());
     }

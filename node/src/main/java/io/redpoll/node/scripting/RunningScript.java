@@ -120,7 +120,7 @@ final class RunningScript {
 
     /// Stops the script of a client, even if it has written. Those writes stay, as after any other error.
     synchronized void stopForMemory() {
-        if (!hasEnded && !call.isFromServer()) {
+        if (!hasEnded && !call.isReplicatedOrReplayed()) {
             isOutOfMemory = true;
             run.stop();
         }
@@ -135,7 +135,7 @@ final class RunningScript {
             throw OffloadException.INSTANCE;
         }
         commandArguments = truncatedArguments(call);
-        call.control().handOffLoop();
+        call.control().handOffEventLoop();
     }
 
     /// The reply of a script that was stopped.

@@ -139,7 +139,8 @@ public final class ScriptCache {
         // The line break stays, so that line numbers do not change.
         var body = source.substring(end, source.length());
         try {
-            return new Script(sha, source, ScriptQuota.compile(body, "@user_script", call.isFromServer()), flags);
+            return new Script(
+                    sha, source, ScriptQuota.compile(body, "@user_script", call.isReplicatedOrReplayed()), flags);
         } catch (LuaSyntaxError error) {
             throw CommandException.error(
                     "Error compiling script (new function): " + error.text().toString());

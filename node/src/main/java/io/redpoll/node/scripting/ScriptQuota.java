@@ -39,7 +39,9 @@ final class ScriptQuota implements MemoryQuota {
     /// @throws CommandException if it is from a client, and the heap has no room for both copies
     static byte[] copy(Call call, Slice text, int bytesMax) {
         long bytes = 2L * Math.min(text.length(), bytesMax);
-        if (bytes > UNCHARGED_BYTES_MAX && !call.isFromServer() && !MeasuredHeap.hasRoomForTemporaryBytes(bytes)) {
+        if (bytes > UNCHARGED_BYTES_MAX
+                && !call.isReplicatedOrReplayed()
+                && !MeasuredHeap.hasRoomForTemporaryBytes(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
         return text.toBytes(bytesMax);

@@ -83,11 +83,11 @@ public final class Scripts implements AutoCloseable {
             call.control().sendToMonitors(call);
         }
         // The arguments are copied for the script, and often again for the command that it calls.
-        call.expectBytes(2 * ScriptArguments.heapBytes(call));
-        if ((!history.isQuick() || call.control().isLoopHandedOff()) && call.mayMoveToWorker()) {
+        call.expectBytesCopied(2 * ScriptArguments.heapBytes(call));
+        if ((!history.isQuick() || call.control().isEventLoopHandedOff()) && call.mayMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
-        if (isAtMemoryLimit() && !call.isFromServer()) {
+        if (isAtMemoryLimit() && !call.isReplicatedOrReplayed()) {
             throw CommandException.OUT_OF_MEMORY;
         }
         call.memory().reserveHeap(ScriptArguments.heapBytes(call));
@@ -110,9 +110,10 @@ public final class Scripts implements AutoCloseable {
     private void run(
             Call call, String name, ScriptCalls calls, ScriptHistory history, Body body, ScriptCalls.Bounds bounds) {
         // A load would skip a refused script, and has no clients that take its heap.
-        var acceptedQuota = call.isFromServer() && !call.data().isLoading() ? new AcceptedCodeQuota() : null;
+        var acceptedQuota =
+                call.isReplicatedOrReplayed() && !call.dataAccess().isLoading() ? new AcceptedCodeQuota() : null;
         if (acceptedQuota != null) {
-            call.data().requireHeapForMasterCommand(ScriptArguments.heapBytes(call));
+            call.dataAccess().requireHeapForMasterCommand(ScriptArguments.heapBytes(call));
         }
         var engine = engines.get();
         var run = body.begin(engine);
@@ -121,7 +122,7 @@ public final class Scripts implements AutoCloseable {
         run.attach(script);
         if (acceptedQuota != null) {
             run.setQuota(acceptedQuota, ScriptQuota.UNCHARGED_BYTES_MAX);
-        } else if (!call.isFromServer()) {
+        } else if (!call.isReplicatedOrReplayed()) {
             engine.quota.begin(run);
         }
         engine.runningScriptSlot.begin(script);
@@ -157,7 +158,7 @@ public final class Scripts implements AutoCloseable {
             if (acceptedQuota != null) {
                 acceptedQuota.releaseAll();
                 if (acceptedQuota.hasRefused()) { // the script may have caught that error
-                    call.data().refuseIfApplyingMasterData();
+                    call.dataAccess().refuseIfApplyingMasterData();
                 }
             }
         }
@@ -192,7 +193,7 @@ public final class Scripts implements AutoCloseable {
         if (!isAnyRunning) {
             throw runningScripts.isEmpty()
                     ? CommandException.NO_SCRIPT_RUNNING
-                    : killsFunctions ? CommandException.BUSY : CommandException.BUSY_FUNCTION;
+                    : killsFunctions ? CommandException.BUSY_SCRIPT : CommandException.BUSY_FUNCTION;
         }
         if (!killed) {
             throw CommandException.UNKILLABLE;

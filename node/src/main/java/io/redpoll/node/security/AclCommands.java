@@ -1,6 +1,6 @@
 package io.redpoll.node.security;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -57,10 +57,10 @@ public final class AclCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command acl = holdsSubcommands("acl")
+    final Command acl = declareContainer("acl")
             .does("Commands for users and their permissions.")
             .since("6.0.0", "Depends on the subcommand.")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 
     final Command aclSetuser = runs("acl|setuser username [rule [rule ...]]", ADMIN, NOSCRIPT, LOADING, STALE)
             .does("Creates a user or changes its rules.")
@@ -356,7 +356,7 @@ public final class AclCommands implements Family {
     }
 
     final Command aclHelp = runs("acl|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("6.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

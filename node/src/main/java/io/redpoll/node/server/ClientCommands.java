@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -44,7 +44,7 @@ public final class ClientCommands implements Family {
         return Group.CONNECTION;
     }
 
-    final Command client = holdsSubcommands("client")
+    final Command client = declareContainer("client")
             .does("Shows clients and changes their settings.")
             .since("2.4.0", "Depends on the subcommand")
             .asContainer();
@@ -179,7 +179,7 @@ public final class ClientCommands implements Family {
             throw CommandException.error("CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
         }
         var session = sessions.find(call.longAt(2));
-        var waiting = session == null ? null : session.waiting();
+        var waiting = session == null ? null : session.currentWait();
         boolean ended = waiting != null && waiting.unblock(error ? CommandException.UNBLOCKED_BY_CLIENT : null);
         call.reply().integer(ended ? 1 : 0);
     }
@@ -229,7 +229,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with OK.
     void clientStrict(Call call) {
-        call.session().replyDependencies().strict(parseOnOff(call));
+        call.session().replyDependencies().setStrict(parseOnOff(call));
         call.reply().ok();
     }
 
@@ -285,5 +285,5 @@ public final class ClientCommands implements Family {
     final Command clientHelp = runs("client|help", LOADING, STALE)
             .does("Explains the subcommands.")
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -559,7 +559,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private void flushOrDefer() {
-        if (session.isClosing() || session.isWaiting() || !replyGate.repliesAfterReplicationSend(session)) {
+        if (session.isClosing() || session.isWaiting() || !replyGate.shouldSendToReplicasFirst(session)) {
             flush();
             return;
         }
@@ -609,7 +609,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private boolean isBlocked() {
-        var waiting = session.waiting();
+        var waiting = session.currentWait();
         return waiting != null && waiting.endsOnHalfClose();
     }
 
@@ -716,7 +716,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             sessions.remove(session);
             sessions.budget().chargeHeapOrEvict(-ClientBudget.SESSION_BYTES);
         }
-        var waiting = session.waiting();
+        var waiting = session.currentWait();
         if (waiting != null) {
             waiting.cancel();
         }
@@ -881,7 +881,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         execute(() -> {
             isCloseQueued = false;
             closesAfterCommand = true;
-            var waiting = session.waiting();
+            var waiting = session.currentWait();
             if (waiting == null) {
                 resumeNow();
             } else {

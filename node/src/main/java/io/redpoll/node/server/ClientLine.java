@@ -46,7 +46,7 @@ public final class ClientLine {
                 + " obl=" + 0 // a reply in progress is no output yet
                 + " oll=" + connection.outputBufferCount()
                 + " omem=" + output
-                + " tot-mem=" + ClientBudget.of(session)
+                + " tot-mem=" + ClientBudget.bytesHeldBy(session)
                 + " events=" + (output > 0 ? "rw" : "r")
                 + " cmd=" + (command == null ? "NULL" : command)
                 + " user=" + Ascii.truncate(session.user().name(), USER_LENGTH_MAX, "...")

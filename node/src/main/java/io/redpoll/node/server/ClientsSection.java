@@ -64,6 +64,6 @@ public final class ClientsSection implements InfoSection {
                 .line("clients_in_timeout_table", waits == null ? 0 : waits.waitCountWithTimeout())
                 .line("total_watched_keys", watches == null ? 0 : watches.watchedKeyCount())
                 .line("total_blocking_keys", waits == null ? 0 : waits.keyCount())
-                .line("total_blocking_keys_on_nokey", waits == null ? 0 : waits.keyCountFailingOnDeletion());
+                .line("total_blocking_keys_on_nokey", waits == null ? 0 : waits.keysFailingWaitersOnDeletion());
     }
 }

@@ -230,8 +230,8 @@ public final class CommandCommands implements Family {
     }
 
     final Command commandHelp = runs("command|help", LOADING, STALE)
-            .does(CommandHelp.SUMMARY)
+            .does(CommandHelp.HELP_SUMMARY)
             .since("5.0.0", "O(1)")
             .extraCategories(CONNECTION)
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

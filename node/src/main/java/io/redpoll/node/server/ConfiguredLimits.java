@@ -113,7 +113,7 @@ public final class ConfiguredLimits implements ServerLimits {
 
     @Override
     public long clientBuffersMax() {
-        return ClientBudget.Limits.buffersMaxGivenData(keyspaceConfig.maxmemoryBytes());
+        return ClientBudget.Limits.bufferLimitForDataSize(keyspaceConfig.maxmemoryBytes());
     }
 
     @Override

@@ -1,6 +1,6 @@
 package io.redpoll.node.server;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 import static io.redpoll.node.command.Flag.LOADING;
@@ -22,7 +22,7 @@ public final class ModuleCommands implements Family {
         return Group.SERVER;
     }
 
-    final Command module = holdsSubcommands("module")
+    final Command module = declareContainer("module")
             .does("Commands for modules.")
             .since("4.0.0", "O(1)")
             .asContainer();
@@ -66,5 +66,5 @@ public final class ModuleCommands implements Family {
     final Command moduleHelp = runs("module|help", LOADING, STALE)
             .does("Explains the subcommands.")
             .since("5.0.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 }

@@ -152,7 +152,7 @@ public final class StatsSection implements InfoSection {
                 .line("total_error_replies", counters.totalErrorCount())
                 .line("dump_payload_sanitizations", 0)
                 .line("total_reads_processed", sessions.socketReadCount())
-                .line("total_writes_processed", sessions.writes())
+                .line("total_writes_processed", sessions.socketWriteCount())
                 .line("io_threaded_reads_processed", 0)
                 .line("io_threaded_writes_processed", 0)
                 .line("reply_buffer_shrinks", 0)

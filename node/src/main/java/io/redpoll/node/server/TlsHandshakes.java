@@ -211,7 +211,7 @@ final class TlsHandshakes {
         if (count < ALWAYS_ADMITTED_COUNT) {
             return null;
         }
-        boolean isFull = count + sessions.count() - SurplusConnections.COUNT_MAX >= limits.clientsMax()
+        boolean isFull = count + sessions.count() - SurplusConnections.WAITING_CONNECTIONS_MAX >= limits.clientsMax()
                 || heapAccount.usedBytes() >= heapAccount.bytesMax()
                 || (count + 1L) * HANDSHAKE_NATIVE_BYTES_MAX > ceiling.availableBytes()
                 || !MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + newBytes, newBytes);

@@ -45,16 +45,16 @@ public final class ClientBudget {
     public static final int CONNECTIONS_MAX = (int) (HEAP_BYTES_MAX / 10 * 9 / SESSION_BYTES);
 
     /// A busy connection keeps a few KB of heap without a charge. The heap's reserve has room for this many.
-    private static final int CONNECTIONS_IN_RESERVE_MAX = 1_000;
+    private static final int CONNECTIONS_IN_HEAP_RESERVE_MAX = 1_000;
 
     /// The approximate heap memory of a buffer in a queue, however small the buffer is.
-    private static final int BUFFER_HEAP_BYTES = 256;
+    private static final int HEAP_BYTES_PER_BUFFER = 256;
 
     /// How much the buffers of all clients may grow between two checks.
-    private static final int UNCHECKED_BYTES_MAX = 1 << 20;
+    private static final int GROWTH_BETWEEN_CHECKS_BYTES_MAX = 1 << 20;
 
     /// The kernel's objects for this many connections fit into the margin above the ceiling.
-    private static final int EXHAUSTED_CONNECTIONS_MAX = 1_000;
+    private static final int CONNECTIONS_WHEN_EXHAUSTED_MAX = 1_000;
 
     /// Such a reply is checked only if it stays in the buffers: see [#onBuffersGrown(Session, long)].
     private static final int SHORT_REPLY_BYTES_MAX = 16 << 10;
@@ -63,7 +63,7 @@ public final class ClientBudget {
     static final int EMERGENCY_EXCESS_BYTES = 4 << 20;
 
     /// The margin above the ceiling has room for the partly used pages of this many clients' buffers.
-    private static final int CLIENTS_IN_MARGIN_MAX = 128;
+    private static final int BUFFER_HOLDERS_WHEN_EXHAUSTED_MAX = 128;
 
     /// Memory that a replica may use without being counted, in addition to its output, which has its own
     /// limits. It is enough for one read, and that of all replicas fits into the margin of the ceiling.
@@ -73,7 +73,7 @@ public final class ClientBudget {
     private static final int REPLICATION_OUTPUT_BYTES_MAX = 2 << 20;
 
     /// The memory of the machine or the container.
-    private static final long MACHINE_BYTES =
+    private static final long MACHINE_MEMORY_BYTES =
             ManagementFactory.getPlatformMXBean(OperatingSystemMXBean.class).getTotalMemorySize();
 
     private static final long BUFFER_BYTES_MIN = 256L << 20;
@@ -98,18 +98,18 @@ public final class ClientBudget {
 
         /// The limit for buffer memory, in bytes.
         default long clientBuffersMax() {
-            return buffersMaxGivenData(0);
+            return bufferLimitForDataSize(0);
         }
 
         /// The limit for buffer memory: half of the machine's memory that is not used for data, and at most the
         /// [MemoryCeiling]. In a container with a memory limit, it is all memory that is set aside for buffers.
         ///
         /// @param dataBytes `maxmemory`; 0 if it is not limited
-        static long buffersMaxGivenData(long dataBytes) {
+        static long bufferLimitForDataSize(long dataBytes) {
             if (PROCESS_MEMORY_LIMIT.bytes() > 0) {
                 return PROCESS_MEMORY_LIMIT.bufferBytes();
             }
-            long machineShare = Math.max(BUFFER_BYTES_MIN, (MACHINE_BYTES - dataBytes) / 2);
+            long machineShare = Math.max(BUFFER_BYTES_MIN, (MACHINE_MEMORY_BYTES - dataBytes) / 2);
             long ceiling = MemoryCeiling.PROCESS.bytes();
             return ceiling == 0 ? machineShare : Math.min(machineShare, ceiling);
         }
@@ -131,7 +131,7 @@ public final class ClientBudget {
     private final Map<Session, Long> heldBytesByClosingSession = new HashMap<>();
 
     /// The sum of these values, which each message needs while the heap is short.
-    private long closingHeldBytes;
+    private long bytesHeldByClosingSessions;
 
     /// Connections, what they hold, and the messages in their mailboxes.
     private final HeapAccount heapAccount = HeapBudget.CLIENTS.openAccount();
@@ -144,7 +144,7 @@ public final class ClientBudget {
     }
 
     /// The approximate bytes that a client holds, in the heap and in buffers. May be slightly out of date.
-    public static long of(Session session) {
+    public static long bytesHeldBy(Session session) {
         return bytesWithoutOutput(session)
                 + session.reply().capacity()
                 + session.connection().outputCapacity();
@@ -153,7 +153,7 @@ public final class ClientBudget {
     private static long bytesWithoutOutput(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
-        var waiting = session.waiting();
+        var waiting = session.currentWait();
         return SESSION_BYTES
                 + session.chargedHeapBytes()
                 + connection.inputBytes()
@@ -164,9 +164,9 @@ public final class ClientBudget {
 
     /// The bytes of a client that count towards the limits. As in Redis, replicas do not count, unless they send more
     /// than a replica normally does.
-    private static long countedBytes(Session session) {
+    private static long bytesCountedTowardsLimits(Session session) {
         if (!session.isReplica()) {
-            return of(session);
+            return bytesHeldBy(session);
         }
         long bytes = bytesWithoutOutput(session)
                 + Math.max(0, session.connection().outputCapacity() - REPLICATION_OUTPUT_BYTES_MAX);
@@ -202,7 +202,7 @@ public final class ClientBudget {
 
     /// Whether the process and its heap really have room for another connection.
     public boolean hasRoomForConnection() {
-        return (sessions.size() < EXHAUSTED_CONNECTIONS_MAX || !MemoryCeiling.PROCESS.isExhausted())
+        return (sessions.size() < CONNECTIONS_WHEN_EXHAUSTED_MAX || !MemoryCeiling.PROCESS.isExhausted())
                 && MeasuredHeap.allowsGrowth(heapAccount.usedBytes() + SESSION_BYTES, SESSION_BYTES);
     }
 
@@ -224,19 +224,19 @@ public final class ClientBudget {
     }
 
     private synchronized void makeRoomInHeap(long bytesMax) {
-        while (heapAccount.usedBytes() > bytesMax + closingHeldBytes) {
-            var largest = largestHolder(ClientBudget::heapBytes);
+        while (heapAccount.usedBytes() > bytesMax + bytesHeldByClosingSessions) {
+            var largest = largestMemoryHolder(ClientBudget::heapBytes);
             if (largest == null) {
                 return;
             }
-            close(largest);
+            evict(largest);
         }
     }
 
     /// The client has disconnected.
     synchronized void releaseSession(Session session) {
         heapAccount.release(session.chargedHeapBytes());
-        closingHeldBytes -= Objects.requireNonNullElse(heldBytesByClosingSession.remove(session), 0L);
+        bytesHeldByClosingSessions -= Objects.requireNonNullElse(heldBytesByClosingSession.remove(session), 0L);
     }
 
     /// Whether a client's reply may grow to the given size. May close other clients to make room. Safe for any thread.
@@ -258,7 +258,7 @@ public final class ClientBudget {
                             session,
                             bytes,
                             clientBytes + bytes - effectiveBufferBytesMax(clientBytes),
-                            ClientBudget::countedBytes)
+                            ClientBudget::bytesCountedTowardsLimits)
                     && (!exceedsMaxmemoryClients
                             || tryEvictLargerClients(
                                     session,
@@ -285,12 +285,13 @@ public final class ClientBudget {
 
     /// Notes that a connection keeps more bytes of requests or replies. May close any client, also this one.
     public void onBuffersGrown(Session session, long bytes) {
-        if (bufferGrowthSinceCheckBytes.addAndGet(BUFFER_HEAP_BYTES + bytes) > UNCHECKED_BYTES_MAX) {
+        if (bufferGrowthSinceCheckBytes.addAndGet(HEAP_BYTES_PER_BUFFER + bytes) > GROWTH_BETWEEN_CHECKS_BYTES_MAX) {
             bufferGrowthSinceCheckBytes.set(0);
             enforceBufferLimit();
         }
-        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_EXCESS_BYTES) && countedBytes(session) > 8 * SESSION_BYTES) {
-            close(session);
+        if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_EXCESS_BYTES)
+                && bytesCountedTowardsLimits(session) > 8 * SESSION_BYTES) {
+            evict(session);
         }
     }
 
@@ -300,12 +301,14 @@ public final class ClientBudget {
     }
 
     private long totalCountedBytes() {
-        return sessions.values().stream().mapToLong(ClientBudget::countedBytes).sum();
+        return sessions.values().stream()
+                .mapToLong(ClientBudget::bytesCountedTowardsLimits)
+                .sum();
     }
 
     /// How much memory closing the client would free; 0 if `maxmemory-clients` does not apply to it.
     private static long evictableBytes(Session session) {
-        return session.options().isNoEvict() ? 0 : countedBytes(session);
+        return session.options().isNoEvict() ? 0 : bytesCountedTowardsLimits(session);
     }
 
     /// Closes the clients that use the most memory, until `excessBytes` bytes will be free.
@@ -325,21 +328,21 @@ public final class ClientBudget {
                         .mapToLong(bytesOfSession)
                         .sum();
         while (missing > 0) {
-            var largest = largestHolder(bytesOfSession);
+            var largest = largestMemoryHolder(bytesOfSession);
             if (largest == null || largest.bytes() <= bytesOfSession.applyAsLong(session) + wantedBytes) {
                 return false;
             }
-            close(largest);
+            evict(largest);
             missing -= largest.bytes();
         }
         return true;
     }
 
-    private Stream<Holder> holders(ToLongFunction<Session> bytesOfSession) {
+    private Stream<Holder> memoryHolders(ToLongFunction<Session> bytesOfSession) {
         return sessions.values().stream().map(session -> new Holder(session, bytesOfSession.applyAsLong(session)));
     }
 
-    private @Nullable Holder largestHolder(ToLongFunction<Session> bytesOfSession) {
+    private @Nullable Holder largestMemoryHolder(ToLongFunction<Session> bytesOfSession) {
         Holder largest = null;
         for (var session : sessions.values()) {
             long bytes = bytesOfSession.applyAsLong(session);
@@ -364,37 +367,37 @@ public final class ClientBudget {
             evictLargestClients(effectiveBufferBytesMax(totalCountedBytes()), true);
         }
         if (!MemoryCeiling.PROCESS.hasRoom(-EMERGENCY_EXCESS_BYTES)) {
-            closeIfBuffersPinTooMuch();
+            evictClientsIfBuffersPinTooMuch();
         }
         SocketEviction.evictIfNeeded();
-        if (sessions.size() > CONNECTIONS_IN_RESERVE_MAX) {
-            closeIfHeapIsExhausted();
+        if (sessions.size() > CONNECTIONS_IN_HEAP_RESERVE_MAX) {
+            evictClientsIfHeapIsExhausted();
         }
     }
 
     /// Closes the eighth of the clients that hold most. Small buffers cost too little each to charge their
     /// objects.
-    private synchronized void closeIfHeapIsExhausted() {
+    private synchronized void evictClientsIfHeapIsExhausted() {
         if (limits.pollHeapExhaustion()) {
-            holders(ClientBudget::countedBytes)
+            memoryHolders(ClientBudget::bytesCountedTowardsLimits)
                     .sorted(BY_SIZE.reversed())
                     .limit(sessions.size() / 8)
-                    .forEach(this::close);
+                    .forEach(this::evict);
         }
     }
 
     /// One small buffer keeps a whole page in memory, so the clients can cause far more than they
     /// hold. Which of them do is not known.
-    private synchronized void closeIfBuffersPinTooMuch() {
-        var holders = holders(ClientBudget::countedBytes)
+    private synchronized void evictClientsIfBuffersPinTooMuch() {
+        var holders = memoryHolders(ClientBudget::bytesCountedTowardsLimits)
                 .filter(holder ->
                         holder.bytes() > SESSION_BYTES + holder.session().chargedHeapBytes())
                 .toList();
         boolean isExhausted = MemoryCeiling.PROCESS.isExhausted();
         // The data may have taken three quarters of the memory for buffers.
         long bytesMax = limits.clientBuffersMax() / (isExhausted ? 4 : 1);
-        if (bufferBytes() > bytesMax || (isExhausted && holders.size() > CLIENTS_IN_MARGIN_MAX)) {
-            holders.forEach(this::close);
+        if (bufferBytes() > bytesMax || (isExhausted && holders.size() > BUFFER_HOLDERS_WHEN_EXHAUSTED_MAX)) {
+            holders.forEach(this::evict);
         }
     }
 
@@ -404,7 +407,7 @@ public final class ClientBudget {
         long total = 0;
         var candidates = new ArrayList<Holder>();
         for (var session : sessions.values()) {
-            long bytes = countedBytes(session);
+            long bytes = bytesCountedTowardsLimits(session);
             total += bytes;
             if (bytes > 0 && (includesNoEvict || !session.options().isNoEvict())) {
                 candidates.add(new Holder(session, bytes));
@@ -418,20 +421,20 @@ public final class ClientBudget {
             if (total <= bytesMax) {
                 return;
             }
-            close(next);
+            evict(next);
             total -= next.bytes();
         }
     }
 
     /// Closes a client for whose messages [#tryMakeRoomForReply(Session, long)] has found no room.
-    synchronized void close(Session session) {
+    synchronized void evict(Session session) {
         if (sessions.get(session.id()) == session) {
-            close(new Holder(session, of(session)));
+            evict(new Holder(session, bytesHeldBy(session)));
         }
         session.mailbox().discardMessages();
     }
 
-    private void close(Holder holder) {
+    private void evict(Holder holder) {
         var session = holder.session();
         LOG.log(
                 Level.WARNING,
@@ -439,7 +442,7 @@ public final class ClientBudget {
                 new Object[] {session.connection(), Long.toString(holder.bytes())});
         long heldBytes = session.chargedHeapBytes();
         if (heldBytesByClosingSession.putIfAbsent(session, heldBytes) == null) {
-            closingHeldBytes += heldBytes;
+            bytesHeldByClosingSessions += heldBytes;
         }
         countEviction();
         sessions.remove(session.id());

@@ -14,13 +14,13 @@ public final class ClientOptions {
         SKIP
     }
 
-    private boolean readonly;
-    private boolean asking;
-    private long askedAtNs;
+    private boolean isReadonly;
+    private boolean isAsking;
+    private long askingReceivedAtNs;
     private boolean hasAwaitedClusterMap;
-    private boolean noEvict;
-    private boolean noTouch;
-    private boolean importSource;
+    private boolean isNoEvict;
+    private boolean isNoTouch;
+    private boolean isImportSource;
     private boolean isLimitedToMovedSlots;
     private boolean followsRedirects;
     private ReplyMode replyMode = ReplyMode.ON;
@@ -29,21 +29,21 @@ public final class ClientOptions {
 
     /// Whether READONLY allows the client to read from a replica.
     public boolean isReadonly() {
-        return readonly;
+        return isReadonly;
     }
 
     public void setReadonly(boolean enabled) {
-        readonly = enabled;
+        isReadonly = enabled;
     }
 
     /// Whether the previous command was ASKING.
     public boolean isAsking() {
-        return asking;
+        return isAsking;
     }
 
     public void setAsking(boolean enabled) {
-        asking = enabled;
-        askedAtNs = enabled ? System.nanoTime() : 0;
+        isAsking = enabled;
+        askingReceivedAtNs = enabled ? System.nanoTime() : 0;
         hasAwaitedClusterMap = false;
     }
 
@@ -57,36 +57,36 @@ public final class ClientOptions {
     }
 
     /// When ASKING was received; only while [#isAsking()].
-    public long askedAtNs() {
-        return askedAtNs;
+    public long askingReceivedAtNs() {
+        return askingReceivedAtNs;
     }
 
     /// Whether `maxmemory-clients` does not apply to the client (CLIENT NO-EVICT).
     public boolean isNoEvict() {
-        return noEvict;
+        return isNoEvict;
     }
 
     public void setNoEvict(boolean enabled) {
-        noEvict = enabled;
+        isNoEvict = enabled;
     }
 
     /// Whether its commands leave the access times of keys unchanged (CLIENT NO-TOUCH).
     public boolean isNoTouch() {
-        return noTouch;
+        return isNoTouch;
     }
 
     public void setNoTouch(boolean enabled) {
-        noTouch = enabled;
+        isNoTouch = enabled;
     }
 
     /// Whether the client imports data from a server that decides when keys expire (CLIENT IMPORT-SOURCE). Its commands
     /// treat no key as expired.
     public boolean isImportSource() {
-        return importSource;
+        return isImportSource;
     }
 
     public void setImportSource(boolean enabled) {
-        importSource = enabled;
+        isImportSource = enabled;
     }
 
     /// Whether its commands may use only slots that have moved to another shard.
@@ -117,18 +117,18 @@ public final class ClientOptions {
 
     /// Copies the options that decide how a command runs.
     void copyFrom(ClientOptions client) {
-        readonly = client.readonly;
-        setAsking(client.asking);
-        noTouch = client.noTouch;
-        importSource = client.importSource;
+        isReadonly = client.isReadonly;
+        setAsking(client.isAsking);
+        isNoTouch = client.isNoTouch;
+        isImportSource = client.isImportSource;
     }
 
     void reset() {
-        readonly = false;
-        asking = false;
-        noEvict = false;
-        noTouch = false;
-        importSource = false;
+        isReadonly = false;
+        isAsking = false;
+        isNoEvict = false;
+        isNoTouch = false;
+        isImportSource = false;
         followsRedirects = false;
         replyMode = ReplyMode.ON;
     }

@@ -12,7 +12,7 @@ public final class Delegation {
     /// Null unless the session is offloaded.
     private @Nullable Session offloadedFrom;
 
-    /// The session whose limits apply to the replies; null if it is [#client()].
+    /// The session whose limits apply to the replies; null if it is [#clientSession()].
     private @Nullable Session replyRecipient;
 
     private boolean tracksReadKeys;
@@ -31,11 +31,11 @@ public final class Delegation {
 
     /// For a script or a retry: makes the replies to its commands count towards the limits of the calling client.
     public void chargeRepliesTo(Session caller) {
-        replyRecipient = caller.delegation().client();
+        replyRecipient = caller.delegation().clientSession();
     }
 
     /// The client's session if the session is offloaded, otherwise the session itself.
-    public Session client() {
+    public Session clientSession() {
         var client = offloadedFrom;
         return client == null ? session : client;
     }
@@ -43,7 +43,7 @@ public final class Delegation {
     /// The session that has sent the command, even if a script or another thread runs it.
     public Session originSession() {
         var origin = replyRecipient;
-        return origin == null ? client() : origin;
+        return origin == null ? clientSession() : origin;
     }
 
     boolean isOffloaded() {

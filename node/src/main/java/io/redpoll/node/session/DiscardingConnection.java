@@ -9,7 +9,7 @@ public class DiscardingConnection implements Connection {
     public static final DiscardingConnection INSTANCE = new DiscardingConnection("nowhere");
 
     /// The connection of commands in scripts. MONITOR shows its address as `lua`.
-    public static final DiscardingConnection SCRIPT = new DiscardingConnection("lua");
+    public static final DiscardingConnection FOR_SCRIPTS = new DiscardingConnection("lua");
 
     private final String address;
 

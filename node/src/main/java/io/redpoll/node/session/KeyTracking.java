@@ -7,50 +7,50 @@ import java.util.List;
 /// Each CLIENT TRACKING ON creates a new object. Any thread may read it. Only the session's thread changes it, except
 /// through [#markRedirectBroken()].
 public final class KeyTracking {
-    private final boolean broadcast;
-    private final boolean optIn;
-    private final boolean optOut;
-    private final boolean noLoop;
+    private final boolean isBroadcast;
+    private final boolean isOptIn;
+    private final boolean isOptOut;
+    private final boolean isNoLoop;
     private final long redirectClientId;
     private final List<byte[]> prefixes;
     private boolean hasCachingFlag;
-    private volatile boolean redirectBroken;
+    private volatile boolean isRedirectBroken;
 
     /// @param redirectClientId id of the session that is notified instead; 0 for none
     /// @param prefixes the key prefixes to track in broadcast mode, sorted bytewise
     public KeyTracking(
-            boolean broadcast,
-            boolean optIn,
-            boolean optOut,
-            boolean noLoop,
+            boolean isBroadcast,
+            boolean isOptIn,
+            boolean isOptOut,
+            boolean isNoLoop,
             long redirectClientId,
             List<byte[]> prefixes) {
-        this.broadcast = broadcast;
-        this.optIn = optIn;
-        this.optOut = optOut;
-        this.noLoop = noLoop;
+        this.isBroadcast = isBroadcast;
+        this.isOptIn = isOptIn;
+        this.isOptOut = isOptOut;
+        this.isNoLoop = isNoLoop;
         this.redirectClientId = redirectClientId;
         this.prefixes = List.copyOf(prefixes);
     }
 
     /// Whether it is notified of every key with one of its prefixes, whether or not it read the key.
     public boolean isBroadcast() {
-        return broadcast;
+        return isBroadcast;
     }
 
     /// Whether only keys that are read after CLIENT CACHING YES count as cached.
     public boolean isOptIn() {
-        return optIn;
+        return isOptIn;
     }
 
     /// Whether keys that are read after CLIENT CACHING NO do not count as cached.
     public boolean isOptOut() {
-        return optOut;
+        return isOptOut;
     }
 
     /// Whether it is not notified of its own changes.
     public boolean isNoLoop() {
-        return noLoop;
+        return isNoLoop;
     }
 
     /// Id of the session that is notified instead; 0 for none.
@@ -74,15 +74,15 @@ public final class KeyTracking {
 
     /// Whether keys that the session reads now count as cached.
     public boolean tracksReadKeys() {
-        return !broadcast && (!optIn || hasCachingFlag) && (!optOut || !hasCachingFlag);
+        return !isBroadcast && (!isOptIn || hasCachingFlag) && (!isOptOut || !hasCachingFlag);
     }
 
     /// Whether the session that is to be notified has disconnected.
     public boolean isRedirectBroken() {
-        return redirectBroken;
+        return isRedirectBroken;
     }
 
     public void markRedirectBroken() {
-        redirectBroken = true;
+        isRedirectBroken = true;
     }
 }

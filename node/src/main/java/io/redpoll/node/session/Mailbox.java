@@ -43,7 +43,7 @@ public final class Mailbox {
     /// The approximate heap memory of the objects of a queued message, and of those that messages share.
     private static final int MESSAGE_HEAP_BYTES = 56;
 
-    private static final int SHARED_HEAP_BYTES = 128;
+    private static final int SHARED_OBJECTS_HEAP_BYTES = 128;
 
     /// A message. It is immutable, so that many sessions can share it.
     public interface PushMessage {
@@ -71,7 +71,7 @@ public final class Mailbox {
 
         /// @param bytes without the headers of objects
         public SharedBytes(long bytes) {
-            this.bytes = SHARED_HEAP_BYTES + bytes;
+            this.bytes = SHARED_OBJECTS_HEAP_BYTES + bytes;
         }
 
         /// Returns the bytes to count.
@@ -88,11 +88,11 @@ public final class Mailbox {
     private final Session session;
     private final @Nullable ClientBudget budget;
     private final Queue<PushMessage> messages = new ConcurrentLinkedQueue<>();
-    private final AtomicLong waitingBytes = new AtomicLong();
+    private final AtomicLong queuedBytes = new AtomicLong();
     private final AtomicBoolean isSendScheduled = new AtomicBoolean();
 
     /// Whether a summary is waiting, or is about to be added.
-    private final AtomicBoolean hasSummary = new AtomicBoolean();
+    private final AtomicBoolean isSummaryPending = new AtomicBoolean();
 
     private volatile boolean isDiscarding;
 
@@ -109,7 +109,7 @@ public final class Mailbox {
             return;
         }
         long waiting =
-                waitingBytes.addAndGet(message.bytes()) + session.connection().outputBytes();
+                queuedBytes.addAndGet(message.bytes()) + session.connection().outputBytes();
         if (unsentBytesMax > 0 && waiting > unsentBytesMax) {
             discardMessages();
             LOG.log(
@@ -135,10 +135,10 @@ public final class Mailbox {
     /// and all further ones until the summary is sent.
     public void putOrSummarize(PushMessage message, PushMessage summary) {
         boolean isHeapShort = budget != null && budget.isHeapHalfFull();
-        if (waitingBytes.get() <= (isHeapShort ? LOW_HEAP_SUMMARY_THRESHOLD_BYTES : SUMMARY_THRESHOLD_BYTES)
+        if (queuedBytes.get() <= (isHeapShort ? LOW_HEAP_SUMMARY_THRESHOLD_BYTES : SUMMARY_THRESHOLD_BYTES)
                 && session.connection().outputBytes() <= OUTPUT_SUMMARY_THRESHOLD_BYTES) {
             put(message, 0);
-        } else if (hasSummary.compareAndSet(false, true)) {
+        } else if (isSummaryPending.compareAndSet(false, true)) {
             put(summary, 0);
         }
     }
@@ -162,12 +162,12 @@ public final class Mailbox {
 
     /// @param receiver gets the messages in chunks, which it must release
     private void drain(Consumer<ByteBuf> receiver) {
-        hasSummary.set(false); // before the summary is taken: what changes from now on needs another
+        isSummaryPending.set(false); // before the summary is taken: what changes from now on needs another
         for (var next = pollMessage(); next != null; next = pollMessage()) {
             var chunk = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, Math.min(next.bytes(), CHUNK_BYTES));
             boolean fits;
             do {
-                var extended = tryWrite(next, chunk);
+                var extended = tryAppendToChunk(next, chunk);
                 fits = extended != null;
                 chunk = Objects.requireNonNullElse(extended, chunk);
             } while (fits && chunk.readableBytes() <= CHUNK_BYTES && (next = pollMessage()) != null);
@@ -178,7 +178,7 @@ public final class Mailbox {
                 receiver.accept(chunk);
             } else {
                 chunk.release();
-                budget.close(session);
+                budget.evict(session);
             }
         }
     }
@@ -187,7 +187,7 @@ public final class Mailbox {
     /// no spare room: otherwise each subscriber would hold more than the next one asks for, and be closed for it.
     ///
     /// @return the buffer that replaces `chunk`; null if there is no room
-    private @Nullable ByteBuf tryWrite(PushMessage message, ByteBuf chunk) {
+    private @Nullable ByteBuf tryAppendToChunk(PushMessage message, ByteBuf chunk) {
         int bytes = chunk.writerIndex() + message.bytes();
         boolean isLong = message.bytes() > CHUNK_BYTES;
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
@@ -205,7 +205,7 @@ public final class Mailbox {
     private @Nullable PushMessage pollMessage() {
         var next = messages.poll();
         if (next != null) {
-            waitingBytes.addAndGet(-next.bytes());
+            queuedBytes.addAndGet(-next.bytes());
             long heapBytes = MESSAGE_HEAP_BYTES
                     + next.ownHeapBytes()
                     + next.sharedBytes().release();
@@ -217,8 +217,8 @@ public final class Mailbox {
     }
 
     /// The size of the queued messages in RESP.
-    long waitingBytes() {
-        return waitingBytes.get();
+    long queuedBytes() {
+        return queuedBytes.get();
     }
 
     /// Drops the queued messages and all further ones, because the connection is being closed. From any thread.

@@ -6,13 +6,13 @@ public interface QueuedCommand {
     boolean isDeniedOnOom();
 
     /// Whether it is not allowed on a replica that has lost its master.
-    boolean needsFreshData();
+    boolean isDeniedOnStaleReplica();
 
     /// Whether it is not allowed while the data is loading.
-    boolean needsLoadedData();
+    boolean isDeniedWhileLoading();
 
     /// Whether it belongs to its connection, as SUBSCRIBE does, so that no other thread can run it.
-    boolean needsConnection();
+    boolean isBoundToConnection();
 
     /// Whether it asks the sentinels for a change of the cluster, and waits for them.
     boolean changesCluster();

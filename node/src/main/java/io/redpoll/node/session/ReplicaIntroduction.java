@@ -7,8 +7,8 @@ public final class ReplicaIntroduction {
     private volatile int port;
     private volatile String host = "";
     private volatile boolean acceptsNewReplicationId;
-    private volatile boolean wantsOffsetEarly;
-    private volatile boolean isValkey9;
+    private volatile boolean wantsEarlyFullResyncReply;
+    private volatile boolean isValkey9OrLater;
     private volatile boolean wantsOnlySnapshot;
     private volatile boolean excludesKeys;
     private volatile boolean excludesFunctions;
@@ -18,7 +18,7 @@ public final class ReplicaIntroduction {
         return port;
     }
 
-    public void port(int listeningPort) {
+    public void setListeningPort(int listeningPort) {
         port = listeningPort;
     }
 
@@ -27,7 +27,7 @@ public final class ReplicaIntroduction {
         return host;
     }
 
-    public void setHost(String announcedHost) {
+    public void setAnnouncedHost(String announcedHost) {
         host = announcedHost;
     }
 
@@ -38,8 +38,8 @@ public final class ReplicaIntroduction {
 
     /// `capa early-offset`, which only Redpoll knows: whether it wants the reply FULLRESYNC at the moment of the
     /// snapshot instead of when the file is complete. It is then disconnected if the snapshot must be repeated.
-    public boolean wantsOffsetEarly() {
-        return wantsOffsetEarly;
+    public boolean wantsEarlyFullResyncReply() {
+        return wantsEarlyFullResyncReply;
     }
 
     /// Notes a capability of `REPLCONF capa`. Unknown ones are ignored, as in Redis.
@@ -47,17 +47,17 @@ public final class ReplicaIntroduction {
         if (name.equalsIgnoreCase("psync2")) {
             acceptsNewReplicationId = true;
         } else if (name.equalsIgnoreCase("early-offset")) {
-            wantsOffsetEarly = true;
+            wantsEarlyFullResyncReply = true;
         }
     }
 
     /// `version`: whether it is a Valkey of version 9 or later, whose RDB format is not Redis's.
-    public boolean isValkey9() {
-        return isValkey9;
+    public boolean isValkey9OrLater() {
+        return isValkey9OrLater;
     }
 
-    public void setValkey9(boolean isVersion9OrLater) {
-        isValkey9 = isVersion9OrLater;
+    public void setValkey9OrLater(boolean isVersion9OrLater) {
+        isValkey9OrLater = isVersion9OrLater;
     }
 
     /// `rdb-only`: whether it wants only a snapshot, without the changes that follow.

@@ -7,7 +7,7 @@ import io.redpoll.proto.resp.RespWriter;
 /// Commands note the dependencies here. Before the replies are sent, the [ReplyGate] takes them, and decides whether
 /// the replies must wait for the disk or for replicas. Owned by the event loop of its session.
 public final class ReplyDependencies {
-    /// See [#takeReadMasterPeriod()].
+    /// See [#getAndClearMasterPeriodOfRead()].
     public static final long NO_DATA_READ = -1;
 
     private final RespWriter reply;
@@ -16,10 +16,10 @@ public final class ReplyDependencies {
     /// Whether replies that are still to be sent were made before CLIENT STRICT off.
     private boolean hasUnsentStrictReplies;
 
-    private long readMasterPeriod = NO_DATA_READ;
+    private long masterPeriodOfRead = NO_DATA_READ;
     private boolean hasPushMessages;
-    private long writtenPosition;
-    private boolean hasWritten;
+    private long lastWritePosition;
+    private boolean hasUnsentWriteReply;
 
     ReplyDependencies(RespWriter reply) {
         this.reply = reply;
@@ -30,13 +30,13 @@ public final class ReplyDependencies {
         return isStrict;
     }
 
-    public void strict(boolean enabled) {
-        hasUnsentStrictReplies |= isStrict && (readMasterPeriod != NO_DATA_READ || hasPushMessages);
+    public void setStrict(boolean enabled) {
+        hasUnsentStrictReplies |= isStrict && (masterPeriodOfRead != NO_DATA_READ || hasPushMessages);
         isStrict = enabled;
     }
 
     /// Returns whether any reply to be sent was made while [#isStrict()] was true, and resets that.
-    public boolean takeHasStrictReplies() {
+    public boolean getAndClearHasStrictReplies() {
         boolean any = isStrict || hasUnsentStrictReplies;
         hasUnsentStrictReplies = false;
         return any;
@@ -50,14 +50,14 @@ public final class ReplyDependencies {
     /// @param masterPeriod this node's master period when the data was read; 0 if it was not the master;
     ///     [#NO_DATA_READ] has no effect
     public void noteDataRead(long masterPeriod) {
-        if (masterPeriod != NO_DATA_READ && (readMasterPeriod <= 0 || reply.size() == 0)) {
-            readMasterPeriod = masterPeriod;
+        if (masterPeriod != NO_DATA_READ && (masterPeriodOfRead <= 0 || reply.size() == 0)) {
+            masterPeriodOfRead = masterPeriod;
         }
     }
 
     /// Whether a reply in the buffer depends on data.
     public boolean hasDataDependentReply() {
-        return readMasterPeriod != NO_DATA_READ && reply.size() > 0;
+        return masterPeriodOfRead != NO_DATA_READ && reply.size() > 0;
     }
 
     /// Notes that the next reply contains messages of channels or invalidations. On the session's event loop.
@@ -66,7 +66,7 @@ public final class ReplyDependencies {
     }
 
     /// Returns whether the reply to be sent contains messages, and resets that.
-    public boolean takeHasPushMessages() {
+    public boolean getAndClearHasPushMessages() {
         boolean had = hasPushMessages;
         hasPushMessages = false;
         return had;
@@ -74,32 +74,32 @@ public final class ReplyDependencies {
 
     /// Returns the master period that [#noteDataRead(long)] noted for the reply to be sent, and resets it;
     /// [#NO_DATA_READ] if the reply does not depend on data.
-    public long takeReadMasterPeriod() {
-        long seenIn = readMasterPeriod;
-        readMasterPeriod = NO_DATA_READ;
+    public long getAndClearMasterPeriodOfRead() {
+        long seenIn = masterPeriodOfRead;
+        masterPeriodOfRead = NO_DATA_READ;
         return seenIn;
     }
 
     /// The journal position after this client's last write. WAIT waits for this position, and so do replies under
     /// `appendfsync always`.
-    public long writtenPosition() {
-        return writtenPosition;
+    public long lastWritePosition() {
+        return lastWritePosition;
     }
 
-    public void noteWrittenPosition(long position) {
-        writtenPosition = position;
-        hasWritten = position > 0;
+    public void noteLastWritePosition(long position) {
+        lastWritePosition = position;
+        hasUnsentWriteReply = position > 0;
     }
 
     /// Whether the reply to be sent acknowledges a write.
-    public boolean hasWritten() {
-        return hasWritten;
+    public boolean hasUnsentWriteReply() {
+        return hasUnsentWriteReply;
     }
 
-    /// Returns [#hasWritten()], and resets it.
-    public boolean takeHasWritten() {
-        boolean had = hasWritten;
-        hasWritten = false;
+    /// Returns [#hasUnsentWriteReply()], and resets it.
+    public boolean getAndClearHasWriteReply() {
+        boolean had = hasUnsentWriteReply;
+        hasUnsentWriteReply = false;
         return had;
     }
 

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface ReplyGate {
     /// Every reply is sent at once.
-    ReplyGate OPEN = session -> null;
+    ReplyGate ALWAYS_OPEN = session -> null;
 
     /// The condition for sending the reply that was just created for a session; null if the reply may be sent at once.
     /// Called on the session's event loop.
@@ -16,7 +16,7 @@ public interface ReplyGate {
     /// Whether the replies acknowledge a write without waiting for the replicas. They should then be sent after the
     /// message that takes the write there. Called on the session's event loop, before
     /// [#sendConditionFor(Session)].
-    default boolean repliesAfterReplicationSend(Session session) {
+    default boolean shouldSendToReplicasFirst(Session session) {
         return false;
     }
 

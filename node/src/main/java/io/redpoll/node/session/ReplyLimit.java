@@ -18,7 +18,7 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     private final RespWriter reply;
 
     /// Checks the size of a reply if a master or a file has sent the command.
-    private final LongPredicate hasRoomWithoutClient;
+    private final LongPredicate clientlessReplyFits;
 
     /// Keeps other threads from finding the same room for a long string, until the command has copied it.
     private final MemoryReservation reservation = new MemoryReservation(MemoryCeiling.PROCESS);
@@ -26,14 +26,14 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     /// Offset in the reply buffer at which the reply of the current command begins, or [#NO_COMMAND].
     private int replyStartOffset = NO_COMMAND;
 
-    private boolean mayAbort;
-    private boolean isDropping;
-    private int refusalCount;
+    private boolean isCommandAbortable;
+    private boolean isDroppingReply;
+    private int limitDisconnectionCount;
 
-    ReplyLimit(Session session, RespWriter reply, LongPredicate hasRoomWithoutClient) {
+    ReplyLimit(Session session, RespWriter reply, LongPredicate clientlessReplyFits) {
         this.session = session;
         this.reply = reply;
-        this.hasRoomWithoutClient = hasRoomWithoutClient;
+        this.clientlessReplyFits = clientlessReplyFits;
     }
 
     /// Called before a command runs.
@@ -41,8 +41,8 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     /// @param isAbortable whether the command may be aborted in the middle of its reply, because it changes nothing
     /// @param startOffset the size of the reply buffer before this command's reply
     public void beginReply(boolean isAbortable, int startOffset) {
-        mayAbort = isAbortable;
-        isDropping = false;
+        isCommandAbortable = isAbortable;
+        isDroppingReply = false;
         replyStartOffset = startOffset;
     }
 
@@ -52,9 +52,9 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     /// @return whether the reply was dropped, because it was too long and the command could not be aborted
     public boolean endReply(int startOffset) {
         reservation.close();
-        boolean isLost = isDropping;
-        mayAbort = false;
-        isDropping = false;
+        boolean isLost = isDroppingReply;
+        isCommandAbortable = false;
+        isDroppingReply = false;
         replyStartOffset = NO_COMMAND;
         if (isLost) {
             reply.truncate(startOffset);
@@ -66,32 +66,32 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     ///
     /// @throws CommandException if the reply would exceed the client's limits
     public void reserve(long bytes) {
-        if (isDropping) {
+        if (isDroppingReply) {
             return; // no limit applies to a reply that is dropped
         }
-        boolean couldAbort = mayAbort;
-        mayAbort = true;
+        boolean couldAbort = isCommandAbortable;
+        isCommandAbortable = true;
         try {
             reply.reserve(bytes);
         } finally {
-            mayAbort = couldAbort;
+            isCommandAbortable = couldAbort;
         }
     }
 
     /// Drops the reply of the command in progress.
     public void discardCurrentReply() {
-        isDropping = true;
+        isDroppingReply = true;
     }
 
     /// Drops large replies from now on, for a session whose replies nobody reads.
     public void discardAllLargeReplies() {
-        isDropping = true;
+        isDroppingReply = true;
         replyStartOffset = 0;
     }
 
     /// How often a client was closed because a reply of this session exceeded its limits.
-    public int refusalCount() {
-        return refusalCount;
+    public int limitDisconnectionCount() {
+        return limitDisconnectionCount;
     }
 
     @Override
@@ -102,20 +102,20 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     @Override
     public boolean shouldDiscardString(long bytes) {
         enforceReplyLimit(bytes);
-        return isDropping;
+        return isDroppingReply;
     }
 
     private void enforceReplyLimit(long bytes) {
-        if (bytes > BufferTooLongException.BYTES_MAX && !mayAbort) {
-            dropAllOutput();
+        if (bytes > BufferTooLongException.BYTES_MAX && !isCommandAbortable) {
+            dropOutputAndDisconnect();
         }
-        if (!isDropping && !acceptReplyOrClose(bytes)) {
-            if (mayAbort) {
-                throw CommandException.REPLY_ABOVE_LIMIT;
+        if (!isDroppingReply && !allowReplySizeOrClose(bytes)) {
+            if (isCommandAbortable) {
+                throw CommandException.REPLY_EXCEEDS_OUTPUT_LIMIT;
             }
-            isDropping = true;
+            isDroppingReply = true;
         }
-        if (isDropping) {
+        if (isDroppingReply) {
             // The command continues, and its reply is dropped. Errors and invalidations are written between commands:
             // then all output is dropped, because the connection is being closed.
             reply.truncate(replyStartOffset);
@@ -123,10 +123,10 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     }
 
     /// Makes room in a full buffer, so that a write or a transaction does not fail half-way.
-    private void dropAllOutput() {
-        isDropping = true;
+    private void dropOutputAndDisconnect() {
+        isDroppingReply = true;
         replyStartOffset = NO_COMMAND;
-        refusalCount++;
+        limitDisconnectionCount++;
         var recipient = session.delegation().originSession();
         if (recipient == session) {
             session.markClosing();
@@ -134,14 +134,14 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
         recipient.connection().close();
     }
 
-    private boolean acceptReplyOrClose(long bytes) {
+    private boolean allowReplySizeOrClose(long bytes) {
         if (bytes > BufferTooLongException.BYTES_MAX) {
             return true; // the writer refuses it
         }
         var recipient = session.delegation().originSession();
         boolean takes = recipient.connection().acceptReplyOrClose(bytes)
-                && (recipient.caller() == Caller.CLIENT ? tryReserve(bytes) : hasRoomWithoutClient.test(bytes));
-        refusalCount += takes ? 0 : 1;
+                && (recipient.caller() == Caller.CLIENT ? tryReserve(bytes) : clientlessReplyFits.test(bytes));
+        limitDisconnectionCount += takes ? 0 : 1;
         if (!takes && recipient == session) {
             session.markClosing();
         }

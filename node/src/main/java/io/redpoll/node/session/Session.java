@@ -40,20 +40,20 @@ public final class Session {
     private int db;
     private boolean authenticated;
     private volatile User user = User.UNRESTRICTED;
-    private volatile boolean replica;
+    private volatile boolean isReplica;
     private @Nullable ReplicaIntroduction replicaIntroduction;
     private volatile @Nullable Mailbox mailbox;
     private @Nullable Transaction transaction;
-    private volatile @Nullable Waiting waiting;
+    private volatile @Nullable Waiting currentWait;
 
     /// Whether CLIENT REPLY suppresses the reply of the command that waits.
-    private boolean isWaitingReplyMuted;
+    private boolean isBlockedCommandReplyMuted;
 
     /// This field and the next one are changed under the lock of the [ClientBudget].
     private volatile long chargedHeapBytes;
 
     private boolean isHeapReleased;
-    private boolean closing;
+    private boolean isClosing;
     private @Nullable Map<Object, Runnable> disconnectTasks;
 
     /// The session of a client whose memory is not limited.
@@ -101,8 +101,8 @@ public final class Session {
     /// @param mayOffload whether the script in progress can start again on another thread
     /// @param hasReplyRoom checks the size of a reply if a master or a file has called the script
     public static Session forScripts(RespWriter reply, BooleanSupplier mayOffload, LongPredicate hasReplyRoom) {
-        var session =
-                new Session(0, Caller.SCRIPT, DiscardingConnection.SCRIPT, reply, 0, null, mayOffload, hasReplyRoom);
+        var session = new Session(
+                0, Caller.SCRIPT, DiscardingConnection.FOR_SCRIPTS, reply, 0, null, mayOffload, hasReplyRoom);
         session.setAuthenticated(true);
         return session;
     }
@@ -223,11 +223,11 @@ public final class Session {
 
     /// Whether the client has asked for the replication stream (SYNC, PSYNC). Stays true until it disconnects.
     public boolean isReplica() {
-        return replica;
+        return isReplica;
     }
 
     public void becomeReplica() {
-        replica = true;
+        isReplica = true;
     }
 
     /// What the client has announced with REPLCONF.
@@ -300,18 +300,18 @@ public final class Session {
 
     /// Sets [ClientInfo#name()], and charges its memory.
     public void setName(Slice name) {
-        info.setName(chargedCopy(name, info.name()));
+        info.setName(copyAndChargeHeap(name, info.name()));
     }
 
     public void setLibraryName(Slice name) {
-        info.setLibraryName(chargedCopy(name, info.libraryName()));
+        info.setLibraryName(copyAndChargeHeap(name, info.libraryName()));
     }
 
     public void setLibraryVersion(Slice version) {
-        info.setLibraryVersion(chargedCopy(version, info.libraryVersion()));
+        info.setLibraryVersion(copyAndChargeHeap(version, info.libraryVersion()));
     }
 
-    private byte[] chargedCopy(Slice text, byte[] replaced) {
+    private byte[] copyAndChargeHeap(Slice text, byte[] replaced) {
         var bytes = text.toBytes();
         chargeHeap(bytes.length - replaced.length);
         return bytes;
@@ -326,7 +326,7 @@ public final class Session {
     /// The size of the messages in [#mailbox()]. From any thread.
     long mailboxBytes() {
         var known = mailbox;
-        return known == null ? 0 : known.waitingBytes();
+        return known == null ? 0 : known.queuedBytes();
     }
 
     /// Writes the messages of [#mailbox()], before the client's requests are run.
@@ -363,39 +363,39 @@ public final class Session {
 
     /// Whether it waits for something. Its further requests then wait, too.
     public boolean isWaiting() {
-        return waiting != null;
+        return currentWait != null;
     }
 
     /// What the session waits for; null if it does not wait. Safe for any thread.
-    public @Nullable Waiting waiting() {
-        return waiting;
+    public @Nullable Waiting currentWait() {
+        return currentWait;
     }
 
     /// Begins to wait, while a command runs. [#wake()] or [#replyAndWake] ends the wait.
     ///
     /// @throws IllegalStateException if it already waits. A second wake-up would end the wait of a later command
     public void beginWait(Waiting reason) {
-        if (waiting != null) {
+        if (currentWait != null) {
             throw new IllegalStateException("client " + id + " already waits");
         }
-        waiting = reason;
-        isWaitingReplyMuted = options.replyMode() == ReplyMode.OFF || options.replyMode() == ReplyMode.SKIP;
+        currentWait = reason;
+        isBlockedCommandReplyMuted = options.replyMode() == ReplyMode.OFF || options.replyMode() == ReplyMode.SKIP;
     }
 
     /// Lets the command that waits go on to wait for something else. On the session's event loop only.
     public void replaceWait(Waiting reason) {
-        waiting = reason;
+        currentWait = reason;
     }
 
     /// Whether CLIENT REPLY suppresses the reply of the command that waits. On the session's event loop only.
-    public boolean isWaitingReplyMuted() {
-        return isWaitingReplyMuted;
+    public boolean isBlockedCommandReplyMuted() {
+        return isBlockedCommandReplyMuted;
     }
 
-    /// Writes the reply of the command that waits unless it [is muted][#isWaitingReplyMuted()], and calls
+    /// Writes the reply of the command that waits unless it [is muted][#isBlockedCommandReplyMuted()], and calls
     /// [#wake()].
     public void replyAndWake(Consumer<RespWriter> writer) {
-        if (!isWaitingReplyMuted) {
+        if (!isBlockedCommandReplyMuted) {
             writer.accept(reply);
         }
         wake();
@@ -403,17 +403,17 @@ public final class Session {
 
     /// Ends waiting and continues with the remaining requests. On the session's event loop only.
     public void wake() {
-        waiting = null;
+        currentWait = null;
         connection.resumeRequests();
     }
 
     /// Whether the connection closes once all replies are sent: no further request is run.
     public boolean isClosing() {
-        return closing;
+        return isClosing;
     }
 
     public void markClosing() {
-        closing = true;
+        isClosing = true;
     }
 
     /// Closes a client that is no longer listed in [Sessions], from any thread. Its messages are dropped at once,
@@ -427,7 +427,7 @@ public final class Session {
     ///
     /// @param owner identifies the task. A new task replaces the earlier task of the same owner, so that repeating
     ///     a command such as MONITOR does not add up tasks
-    public void onDisconnect(Object owner, Runnable task) {
+    public void addDisconnectTask(Object owner, Runnable task) {
         var tasks = disconnectTasks;
         if (tasks == null) {
             tasks = new LinkedHashMap<>();
@@ -438,7 +438,7 @@ public final class Session {
 
     /// The client has disconnected. Called once, by its connection.
     public void runDisconnectTasks() {
-        closing = true;
+        isClosing = true;
         var tasks = disconnectTasks;
         disconnectTasks = null;
         if (tasks != null) {

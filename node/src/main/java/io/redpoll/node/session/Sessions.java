@@ -118,7 +118,7 @@ public final class Sessions {
     }
 
     /// Number of writes to client connections.
-    public long writes() {
+    public long socketWriteCount() {
         return socketWriteCount.sum();
     }
 

@@ -8,7 +8,7 @@ public final class Subscriptions {
     private volatile int channels;
     private volatile int patterns;
     private volatile int shardChannels;
-    private volatile boolean monitor;
+    private volatile boolean isMonitor;
     private volatile @Nullable KeyTracking tracking;
 
     Subscriptions() {}
@@ -38,11 +38,11 @@ public final class Subscriptions {
 
     /// Whether the client sees every command (MONITOR).
     public boolean isMonitor() {
-        return monitor;
+        return isMonitor;
     }
 
     public void setMonitor(boolean enabled) {
-        monitor = enabled;
+        isMonitor = enabled;
     }
 
     /// What CLIENT TRACKING asked for; null if it is off.

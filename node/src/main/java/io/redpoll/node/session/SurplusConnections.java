@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 /// moment to show that it is one. Safe for any thread.
 public final class SurplusConnections {
     /// How many may wait at a time. The next one displaces the oldest, so that silent clients cannot keep a peer out.
-    public static final int COUNT_MAX = 64;
+    public static final int WAITING_CONNECTIONS_MAX = 64;
 
     /// How long a connection has for its first request.
-    private static final long WAIT_MS_MAX = 500;
+    private static final long FIRST_REQUEST_TIMEOUT_MS = 500;
 
     private static final String BULK_STRING_REGEX = "\\$\\d+\r\n([^\r]*)\r\n";
 
@@ -28,7 +28,7 @@ public final class SurplusConnections {
                     + Pattern.quote(PeerServer.REPLICATION_UPGRADE_REQUEST) + ")");
 
     /// Refuses each of the latest connections.
-    private final Queue<Runnable> refusalTasks = new ArrayBlockingQueue<>(COUNT_MAX);
+    private final Queue<Runnable> refusalTasks = new ArrayBlockingQueue<>(WAITING_CONNECTIONS_MAX);
 
     SurplusConnections() {}
 
@@ -37,7 +37,7 @@ public final class SurplusConnections {
     /// @param refusal refuses the connection unless it has ended or belongs to a peer by then; runs on
     ///     `loop`, possibly twice
     public void add(EventLoop loop, Runnable refusal) {
-        var timeout = loop.schedule(refusal, WAIT_MS_MAX, TimeUnit.MILLISECONDS);
+        var timeout = loop.schedule(refusal, FIRST_REQUEST_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         Runnable displace = () -> {
             timeout.cancel(false); // it would keep the connection in the heap
             loop.execute(refusal);

@@ -19,7 +19,7 @@ public final class Transaction {
     private final Session session;
 
     /// The transaction of which this is a copy; null if it is not a copy.
-    private final @Nullable Transaction original;
+    private final @Nullable Transaction copiedFrom;
 
     private @Nullable ByteBuf queue;
     private int commandCount;
@@ -27,38 +27,38 @@ public final class Transaction {
     private int queueBytes;
     private int queueCapacityBytes;
     private long queueHeapBytes;
-    private boolean open;
+    private boolean isOpen;
     private boolean hasQueueingError;
     private boolean hasWrites;
     private boolean isDeniedOnOom;
-    private boolean needsFreshData;
-    private boolean needsLoadedData;
-    private boolean needsConnection;
+    private boolean isDeniedOnStaleReplica;
+    private boolean isDeniedWhileLoading;
+    private boolean isBoundToConnection;
     private boolean changesCluster;
     private boolean hasNonTopologyCommands;
     private volatile boolean isWatchedKeyTouched;
     private volatile int watchedKeyCount;
-    private long firstWatchedExpiryMs = Long.MAX_VALUE;
-    private long watchedMapVersion;
+    private long earliestWatchedKeyExpiryMs = Long.MAX_VALUE;
+    private long clusterMapVersionAtWatch;
 
     public Transaction(Session session) {
         this.session = session;
-        this.original = null;
+        this.copiedFrom = null;
     }
 
-    private Transaction(Transaction original) {
-        this.session = original.session;
-        this.original = original;
-        this.queue = original.queue == null ? null : original.queue.retain();
-        this.commandCount = original.commandCount;
-        this.queueHeapBytes = original.queueHeapBytes;
-        this.open = original.open;
-        this.hasWrites = original.hasWrites;
-        this.isDeniedOnOom = original.isDeniedOnOom;
-        this.needsFreshData = original.needsFreshData;
-        this.needsLoadedData = original.needsLoadedData;
-        this.needsConnection = original.needsConnection;
-        this.firstWatchedExpiryMs = original.firstWatchedExpiryMs;
+    private Transaction(Transaction copiedFrom) {
+        this.session = copiedFrom.session;
+        this.copiedFrom = copiedFrom;
+        this.queue = copiedFrom.queue == null ? null : copiedFrom.queue.retain();
+        this.commandCount = copiedFrom.commandCount;
+        this.queueHeapBytes = copiedFrom.queueHeapBytes;
+        this.isOpen = copiedFrom.isOpen;
+        this.hasWrites = copiedFrom.hasWrites;
+        this.isDeniedOnOom = copiedFrom.isDeniedOnOom;
+        this.isDeniedOnStaleReplica = copiedFrom.isDeniedOnStaleReplica;
+        this.isDeniedWhileLoading = copiedFrom.isDeniedWhileLoading;
+        this.isBoundToConnection = copiedFrom.isBoundToConnection;
+        this.earliestWatchedKeyExpiryMs = copiedFrom.earliestWatchedKeyExpiryMs;
     }
 
     /// A copy with the same commands, for another thread that runs and releases them. The original still watches the
@@ -69,7 +69,7 @@ public final class Transaction {
 
     /// The transaction that watches the keys: this one, unless it is a copy.
     public Transaction watchingTransaction() {
-        return original == null ? this : original;
+        return copiedFrom == null ? this : copiedFrom;
     }
 
     /// The session that sent the commands.
@@ -79,11 +79,11 @@ public final class Transaction {
 
     /// Whether MULTI was sent.
     public boolean isOpen() {
-        return open;
+        return isOpen;
     }
 
     public void open() {
-        open = true;
+        isOpen = true;
         database = session.db();
     }
 
@@ -104,9 +104,9 @@ public final class Transaction {
     public void noteQueuedCommand(QueuedCommand command, boolean mayWrite) {
         hasWrites |= mayWrite;
         isDeniedOnOom |= command.isDeniedOnOom();
-        needsFreshData |= command.needsFreshData();
-        needsLoadedData |= command.needsLoadedData();
-        needsConnection |= command.needsConnection();
+        isDeniedOnStaleReplica |= command.isDeniedOnStaleReplica();
+        isDeniedWhileLoading |= command.isDeniedWhileLoading();
+        isBoundToConnection |= command.isBoundToConnection();
         changesCluster |= command.changesCluster();
         hasNonTopologyCommands |= !command.isTopologyCommand();
     }
@@ -120,7 +120,7 @@ public final class Transaction {
     /// Copies a request's bytes (RESP) after those queued before.
     ///
     /// @throws CommandException if the client holds too much
-    public void add(ByteBufAllocator allocator, long address, int length, int argumentCount) {
+    public void queueRequest(ByteBufAllocator allocator, long address, int length, int argumentCount) {
         long heapBytes = HEAP_BYTES_PER_COMMAND + (long) HEAP_BYTES_PER_ARGUMENT * argumentCount;
         session.chargeHeap(heapBytes);
         queueHeapBytes += heapBytes;
@@ -138,15 +138,15 @@ public final class Transaction {
         commandCount++;
     }
 
-    /// Like [#add(ByteBufAllocator, long, int, int)], for a call that was not received as RESP.
-    public void add(ByteBufAllocator allocator, Arguments call) {
+    /// Like [#queueRequest(ByteBufAllocator, long, int, int)], for a call that was not received as RESP.
+    public void queueRequest(ByteBufAllocator allocator, Arguments call) {
         var text = new RespWriter(allocator);
         text.array(call.count());
         for (int i = 0; i < call.count(); i++) {
             text.bulk(call.at(i));
         }
         try {
-            add(allocator, text.address(), text.size(), call.count());
+            queueRequest(allocator, text.address(), text.size(), call.count());
         } finally {
             text.truncate(0);
             text.takeBuffer();
@@ -164,7 +164,7 @@ public final class Transaction {
     }
 
     /// The memory that adding a request of this length takes.
-    public long growthBytes(int length) {
+    public long queueGrowthBytesFor(int length) {
         return queue == null ? length : Math.max(length, GrowingBuffers.growthBytes(queue, length));
     }
 
@@ -193,18 +193,18 @@ public final class Transaction {
     }
 
     /// Whether any queued command is not allowed on a replica that has lost its master.
-    public boolean needsFreshData() {
-        return needsFreshData;
+    public boolean isDeniedOnStaleReplica() {
+        return isDeniedOnStaleReplica;
     }
 
     /// Whether any queued command is not allowed while the data is loading.
-    public boolean needsLoadedData() {
-        return needsLoadedData;
+    public boolean isDeniedWhileLoading() {
+        return isDeniedWhileLoading;
     }
 
     /// Whether a queued command belongs to its connection, as SUBSCRIBE does, so that no other thread can run it.
-    public boolean needsConnection() {
-        return needsConnection;
+    public boolean isBoundToConnection() {
+        return isBoundToConnection;
     }
 
     /// Whether a queued command waits for the sentinels, so that an event loop cannot run it. False for a copy.
@@ -246,25 +246,25 @@ public final class Transaction {
     }
 
     /// Notes the version of the cluster map when the last key was watched.
-    public void setWatchedMapVersion(long version) {
-        watchedMapVersion = version;
+    public void setClusterMapVersionAtWatch(long version) {
+        clusterMapVersionAtWatch = version;
     }
 
-    public long watchedMapVersion() {
-        return watchedMapVersion;
+    public long clusterMapVersionAtWatch() {
+        return clusterMapVersionAtWatch;
     }
 
     /// Notes the expiry time of a watched key. Expiry counts as a change, even if the key has not been deleted by the
     /// time of EXEC. Changes of the expiry time itself are reported to [#markWatchedKeyTouched()].
     public void noteWatchedKeyExpiry(long expiresAtMs) {
-        firstWatchedExpiryMs = Math.min(firstWatchedExpiryMs, expiresAtMs);
+        earliestWatchedKeyExpiryMs = Math.min(earliestWatchedKeyExpiryMs, expiresAtMs);
     }
 
     /// Whether a watched key was changed or has expired.
     public boolean hasWatchedKeyChanged(long nowMs) {
         return isWatchedKeyTouched
-                || firstWatchedExpiryMs <= nowMs
-                || (original != null && original.isWatchedKeyTouched);
+                || earliestWatchedKeyExpiryMs <= nowMs
+                || (copiedFrom != null && copiedFrom.isWatchedKeyTouched);
     }
 
     /// Frees the queue's memory. The watched keys must have been unregistered before.
@@ -275,7 +275,7 @@ public final class Transaction {
         if (held != null) {
             held.release();
         }
-        if (original == null) {
+        if (copiedFrom == null) {
             session.chargeHeap(-queueHeapBytes);
         }
         queueHeapBytes = 0;

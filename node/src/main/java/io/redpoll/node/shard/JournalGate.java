@@ -40,7 +40,7 @@ public final class JournalGate implements ReplyGate {
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
-        long position = session.replyDependencies().writtenPosition();
+        long position = session.replyDependencies().lastWritePosition();
         return isDiskSpaceReserved(position) || holdsRepliesForFsync()
                 ? fsyncCondition()
                 : repliesAwaitingDiskSpace.newCondition(Long.MAX_VALUE, position, 0);

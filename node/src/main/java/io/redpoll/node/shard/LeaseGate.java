@@ -28,14 +28,16 @@ public final class LeaseGate implements ReplyGate {
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
-        boolean hasWritten = session.replyDependencies().takeHasWritten();
+        boolean hasWritten = session.replyDependencies().getAndClearHasWriteReply();
         var before = strictGate.sendConditionFor(session);
         return hasWritten && lease.isNeeded() && !isStrict(session) ? withLeaseCondition(before) : before;
     }
 
     @Override
-    public boolean repliesAfterReplicationSend(Session session) {
-        return session.replyDependencies().hasWritten() && strictGate.repliesBeforeReplication() && !isStrict(session);
+    public boolean shouldSendToReplicasFirst(Session session) {
+        return session.replyDependencies().hasUnsentWriteReply()
+                && strictGate.repliesBeforeReplication()
+                && !isStrict(session);
     }
 
     private boolean isStrict(Session session) {

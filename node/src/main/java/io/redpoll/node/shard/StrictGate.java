@@ -93,9 +93,9 @@ public final class StrictGate implements ReplyGate {
 
     @Override
     public @Nullable Condition sendConditionFor(Session session) {
-        long readInPeriod = session.replyDependencies().takeReadMasterPeriod();
-        boolean hasMessages = session.replyDependencies().takeHasPushMessages();
-        boolean isStrict = session.replyDependencies().takeHasStrictReplies();
+        long readInPeriod = session.replyDependencies().getAndClearMasterPeriodOfRead();
+        boolean hasMessages = session.replyDependencies().getAndClearHasPushMessages();
+        boolean isStrict = session.replyDependencies().getAndClearHasStrictReplies();
         var settings = config;
         if (!settings.isStrict() || !isStrict) {
             return journalGate.sendConditionFor(session);

@@ -40,12 +40,12 @@ public interface KeyChangeListener {
     default void onResultCached(int database, Slice key, int offset, Slice bytes) {}
 
     /// Back-pressure: while this is true, keys are not evicted, and expired keys are removed only by writes.
-    default boolean isBehind() {
+    default boolean needsBackPressure() {
         return false;
     }
 
     /// While this is true, reads change nothing, because no memory is reserved for what they add to the journal.
-    default boolean isJournalRecordLarge() {
+    default boolean mustReadsAvoidChanges() {
         return false;
     }
 
@@ -62,7 +62,7 @@ public interface KeyChangeListener {
 
     /// Called before a command copies a string within the store; nothing has changed yet. An implementation may throw,
     /// as in [#beforeSlowExpiryWork()].
-    default void beforeCopy(long bytes) {}
+    default void beforeStringCopy(long bytes) {}
 
     /// Called before a temporary result gets another element. May throw to stop the command.
     ///

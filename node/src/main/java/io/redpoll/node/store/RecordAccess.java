@@ -324,9 +324,9 @@ public abstract class RecordAccess {
         table.removeFoundRecord();
     }
 
-    /// See [KeyChangeListener#isBehind()].
+    /// See [KeyChangeListener#needsBackPressure()].
     boolean needsBackPressure() {
-        return listener.isBehind();
+        return listener.needsBackPressure();
     }
 
     /// Called before many expired keys or fields are removed or looked at.
@@ -342,13 +342,13 @@ public abstract class RecordAccess {
     /// Notifies the listener that a string is about to be copied, which may be slow. Call it before anything changes.
     void beforeStringCopy(long record) {
         if (KeyRecord.isString(record)) {
-            listener.beforeCopy(KeyRecord.valueLength(record));
+            listener.beforeStringCopy(KeyRecord.valueLength(record));
         }
     }
 
     /// Like [#beforeStringCopy(long)], for a new string or tree of this size.
     void beforeAllocation(long bytes) {
-        listener.beforeCopy(bytes);
+        listener.beforeStringCopy(bytes);
     }
 
     /// See [KeyChangeListener#beforeResultGrows(long, long)].
@@ -358,7 +358,7 @@ public abstract class RecordAccess {
 
     /// Whether a read may now remove an expired key, or cache a result: see [#setReadsRemoveExpiredKeys(boolean)].
     public boolean mayReadChangeData() {
-        return readsRemoveExpiredKeys && !listener.isBehind() && !listener.isJournalRecordLarge();
+        return readsRemoveExpiredKeys && !listener.needsBackPressure() && !listener.mustReadsAvoidChanges();
     }
 
     /// See [KeyChangeListener#onResultCached(int, Slice, int, Slice)].

@@ -25,7 +25,7 @@ class BackgroundWorkTest {
     void commandsAreRefusedWhileTooMuchWorkIsInProgress() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes");
                 var client = new RespClient(node.port())) {
-            var work = BackgroundWork.begin(HeapBudget.COMMANDS.bytesMax() / 8);
+            var work = BackgroundWork.admit(HeapBudget.COMMANDS.bytesMax() / 8);
             try {
                 for (var command : List.of("SAVE", "CLUSTER ADDSLOTS 1", "CLUSTER MEET 127.0.0.1 1")) {
                     assertEquals(
@@ -33,14 +33,14 @@ class BackgroundWorkTest {
                             client.ask(command));
                 }
             } finally {
-                work.end();
+                work.release();
             }
             assertEquals("+OK", client.ask("CLUSTER ADDSLOTS 1"));
         }
     }
 
     @Test
-    void aclLoadInAClusterIsChargedForItsFile(@TempDir Path directory) throws IOException {
+    void aclLoadInAClusterCountsItsFileTowardsTheLimit(@TempDir Path directory) throws IOException {
         int port = Ports.take();
         var file = Files.createFile(directory.resolve("users.acl"));
         try (var control = new FakeControl(port);

@@ -1,6 +1,6 @@
 package io.redpoll.node.command;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.reads;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Command.writes;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class CommandTableTest {
     static final class Some implements Family {
         final Command get = reads("get key", FAST).by(call -> {});
-        final Command config = holdsSubcommands("config").asContainer();
+        final Command config = declareContainer("config").asContainer();
         final Command configGet = runs("config|get parameter [parameter ...]").by(call -> {});
         final Command configSet =
                 runs("config|set parameter value [parameter value ...]").by(call -> {});
@@ -65,7 +65,7 @@ class CommandTableTest {
     }
 
     @Test
-    void aSubcommandIsFoundInItsContainer() {
+    void subcommandIsFoundUnderItsParentCommand() {
         var config = table.find(Slice.of("CONFIG"));
         assertNotNull(config);
         assertSame(some.configSet, config.subcommand(Slice.of("Set")));
@@ -87,7 +87,7 @@ class CommandTableTest {
     }
 
     @Test
-    void aSubcommandWithoutContainerIsRefused() {
+    void subcommandWithoutAParentCommandIsRefused() {
         assertThrows(IllegalArgumentException.class, () -> CommandTable.of(new Orphan()));
     }
 }

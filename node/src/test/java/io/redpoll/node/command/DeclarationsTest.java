@@ -54,7 +54,7 @@ class DeclarationsTest {
     }
 
     @Test
-    void propertiesMatchRecordedRedis() throws IOException {
+    void commandPropertiesMatchThoseRecordedFromRedis() throws IOException {
         var recorded = byName(lines("/redis-7.0/commands.txt"));
         var differences = new ArrayList<String>();
         for (var command : TABLE.allCommands()) {
@@ -95,7 +95,7 @@ class DeclarationsTest {
     }
 
     @Test
-    void commandsMissingFromRecordedRedisAreNewer() throws IOException {
+    void onlyNewerCommandsAreMissingFromTheRedisRecording() throws IOException {
         var recorded = byName(lines("/redis-7.0/commands.txt"));
         for (var command : TABLE.allCommands()) {
             assertTrue(
@@ -143,8 +143,8 @@ class DeclarationsTest {
         return switch (spec) {
             case Range range -> "at " + range.first() + " to " + range.last() + " step " + range.step();
             case Counted counted -> "at " + counted.numkeysIndex() + " counted 0 1 " + counted.step();
-            case Behind behind -> "after " + behind.keyword() + " from " + behind.searchStart() + " to 0 step 1";
-            case HalfAfter half -> "after " + half.keyword() + " from " + half.searchStart() + " to -1 step 1";
+            case Behind behind -> "after " + behind.keyword() + " from " + behind.searchStartIndex() + " to 0 step 1";
+            case HalfAfter half -> "after " + half.keyword() + " from " + half.searchStartIndex() + " to -1 step 1";
             case Rest rest -> "after " + rest.keyword() + " from -2 to -1 step 1";
             case Unknown unknown -> "unknown unknown";
         };

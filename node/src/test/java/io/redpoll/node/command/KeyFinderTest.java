@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 class KeyFinderTest {
     /// A script can pass more arguments than a client. A key that is not found is neither locked nor checked.
     @Test
-    void findsAnyNumberOfCountedKeys() {
+    void keysAreFoundForAnyNumkeysValue() {
         var number = Slice.of("1100000");
         var call = new Arguments() {
             @Override

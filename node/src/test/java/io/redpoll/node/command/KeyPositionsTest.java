@@ -11,7 +11,7 @@ class KeyPositionsTest {
     private final KeyPositions positions = new KeyPositions();
 
     @Test
-    void millionKeysTakeNoMemory() {
+    void positionsOfAMillionKeysTakeNoMemory() {
         long bytes = Allocations.bytesOf(() -> {
             for (int i = 0; i < 1_000_000; i++) {
                 positions.add(1 + 2 * i, KeyAccess.TAKES);

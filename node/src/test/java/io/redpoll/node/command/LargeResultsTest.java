@@ -25,22 +25,22 @@ class LargeResultsTest {
         @Override
         public void parkNs(Object blocker, long ns) {
             waits++;
-            results.end();
+            results.unregisterResult();
         }
     }
 
     @Test
     void resultsStopGrowingOnlyIfAWriteDoesNotFit() {
-        results.begin();
-        results.begin();
+        results.registerResult();
+        results.registerResult();
         results.awaitRoom(1 << 20);
-        assertTrue(results.mayGrow());
+        assertTrue(results.mayResultsGrow());
 
         results.awaitRoom(15 << 20);
         assertEquals(2, waits);
-        assertFalse(results.mayGrow());
+        assertFalse(results.mayResultsGrow());
 
         nowNs += TimeUnit.SECONDS.toNanos(1);
-        assertTrue(results.mayGrow());
+        assertTrue(results.mayResultsGrow());
     }
 }

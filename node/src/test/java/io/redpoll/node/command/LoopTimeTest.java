@@ -59,7 +59,7 @@ class LoopTimeTest {
 
     @Test
     @Rotates
-    void everyLongCommandLeavesTheEventLoop() throws IOException {
+    void everyLongCommandIsOffloadedFromTheEventLoop() throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS)) {
             var peer = new RespClient(node.port());
@@ -102,7 +102,7 @@ class LoopTimeTest {
     /// Calls whose work does not follow from the number of elements.
     @Test
     @Rotates
-    void copiesAndLongTransactionsLeaveTheEventLoop() throws IOException {
+    void copiesAndLongTransactionsAreOffloaded() throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
                 var peer = new RespClient(node.port())) {
@@ -156,7 +156,7 @@ class LoopTimeTest {
     @ParameterizedTest
     @ValueSource(strings = {"PUBLISH @ set", "MULTI\r\nPUBLISH @ set\r\nEXEC", "SET @ 1", "MULTI\r\nSET @ 1\r\nEXEC"})
     @Rotates
-    void matchingOfManyPatternsLeavesTheEventLoop(String requests) throws IOException {
+    void matchingOfManyPatternsIsOffloaded(String requests) throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
                 var subscriber = new RespClient(node.port());
@@ -180,7 +180,7 @@ class LoopTimeTest {
 
     @Test
     @Rotates
-    void execOfVeryManyCommandsLeavesTheEventLoop() throws IOException {
+    void execOfVeryManyCommandsIsOffloaded() throws IOException {
         int count = 1_000_000;
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
@@ -208,7 +208,7 @@ class LoopTimeTest {
     /// XREADGROUP stays on the event loop if it may block.
     @Test
     @Rotates
-    void trimmedEntriesThatAreStillPendingTakeNoTime() throws IOException {
+    void trimmedPendingEntriesDoNotSlowXreadgroup() throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
                 var peer = new RespClient(node.port())) {
@@ -228,7 +228,7 @@ class LoopTimeTest {
 
     @Test
     @Rotates
-    void permissionCheckOfManyKeysLeavesTheEventLoop() throws IOException {
+    void permissionCheckOfManyKeysIsOffloaded() throws IOException {
         var before = loops();
         try (var node = TestServers.start(OPTIONS);
                 var peer = new RespClient(node.port())) {

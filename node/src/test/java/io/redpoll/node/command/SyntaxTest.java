@@ -76,7 +76,7 @@ class SyntaxTest {
         assertShort("zunionstore destination:key numkeys key [key ...]", 1, 1, 1);
         assertTrue(new Syntax("zunionstore destination:key numkeys key [key ...]")
                 .keyLayout()
-                .isMovable());
+                .hasMovableKeys());
         assertShort("zunion numkeys key [key ...]", 0, 0, 0);
     }
 
@@ -101,7 +101,7 @@ class SyntaxTest {
     }
 
     @Test
-    void repeatedArgumentsBecomeOneMultipleArgument() {
+    void repeatedArgumentsCollapseIntoOneMarkedMultiple() {
         var pairs = new Syntax("mset key value [key value ...]").arguments();
         assertEquals(1, pairs.size());
         assertEquals(ArgumentType.BLOCK, pairs.getFirst().type());
@@ -184,7 +184,7 @@ class SyntaxTest {
     }
 
     @Test
-    void hintOmitsTheNameAndTheTypes() {
+    void syntaxHintOmitsCommandNameAndArgumentTypes() {
         assertEquals("key [key ...] timeout", new Syntax("blpop key [key ...] timeout:double").argumentsHint());
     }
 

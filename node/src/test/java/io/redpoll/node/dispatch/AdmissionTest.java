@@ -200,17 +200,17 @@ class AdmissionTest {
         var state = new ServingState(false, TwoNodes.SELF);
         var dispatch = dispatch(state);
         var client = begin(dispatch);
-        dispatch.pauses().begin(ServingState.PAUSED_FOR_HAND_OVER);
+        dispatch.pauses().beginPause(ServingState.PAUSED_FOR_HAND_OVER);
         var replies = way.lines().stream().map(client::ask).toList();
         assertEquals("", replies.getLast());
         assertEquals("$3\r\nold", loop.client(dispatch).ask("GET {k}"));
-        dispatch.pauses().end(ServingState.PAUSED_FOR_HAND_OVER);
+        dispatch.pauses().endPause(ServingState.PAUSED_FOR_HAND_OVER);
         loop.runTasks();
         assertTrue(client.ask(way.lines().getLast()).endsWith("OK"), "it is sent again, as the connection does");
     }
 
     @Test
-    void clientIsClosedIfAWorkerDropsTheRepliesOfItsTransaction() {
+    void clientIsClosedIfAWorkerDropsItsTransactionReplies() {
         var client = begin(dispatch(new ServingState(false, TwoNodes.SELF)));
         client.ask("SETRANGE {k} 4000000 x");
         client.allowWorkers();
@@ -255,7 +255,7 @@ class AdmissionTest {
     }
 
     @Test
-    void masterThatIsCutOffRefusesReadsIfConfigured() {
+    void isolatedMasterRefusesReadsIfConfigured() {
         var state = new ServingState(true, TwoNodes.SELF);
         state.setSlotMap(TwoNodes.map(TwoNodes.SELF));
         var client = begin(dispatch(state));

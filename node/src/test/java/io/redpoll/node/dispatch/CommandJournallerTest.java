@@ -65,7 +65,7 @@ class CommandJournallerTest {
                 Stream.concat(Stream.of(Slice.of(name)), Stream.of(arguments)).toArray(Slice[]::new);
         var command = Objects.requireNonNull(table.find(name));
         var call = dispatch.dispatcher().newCall(session, command);
-        call.begin(session, command, words, words.length);
+        call.resetForArguments(session, command, words, words.length);
         return call;
     }
 
@@ -87,7 +87,7 @@ class CommandJournallerTest {
 
     /// A record in such a database begins with SELECT, so this one does not fit. Its bytes are never read.
     @Test
-    void failedRecordInAHighDatabaseLeavesNothingBehind() {
+    void failedRecordInAHighNumberedDatabaseIsFullyDiscarded() {
         journal.startRecording();
         var journaller = new CommandJournaller(journal);
         long end = journal.end();
@@ -102,29 +102,29 @@ class CommandJournallerTest {
 
     /// The record of a transaction or script has to fit into one buffer.
     @Test
-    void aCommandThatWouldMakeARecordTooLongIsRefusedBeforeItRuns() {
+    void commandThatWouldOverflowItsRecordIsRefusedBeforeItRuns() {
         journal.startRecording();
         var journaller = new CommandJournaller(journal, 1000);
-        journaller.beginGroup();
-        assertDoesNotThrow(() -> journaller.requireRoom(set("v".repeat(2000))), "one command always fits");
+        journaller.beginTransaction();
+        assertDoesNotThrow(() -> journaller.requireFitsInTransaction(set("v".repeat(2000))), "one command always fits");
         journaller.recordCall(set("v".repeat(600)), 0, 1, 0, 0);
-        assertDoesNotThrow(() -> journaller.requireRoom(set("v".repeat(100))));
+        assertDoesNotThrow(() -> journaller.requireFitsInTransaction(set("v".repeat(100))));
         assertEquals(
                 CommandException.TRANSACTION_TOO_LONG,
-                assertThrows(CommandException.class, () -> journaller.requireRoom(set("v".repeat(600)))));
+                assertThrows(CommandException.class, () -> journaller.requireFitsInTransaction(set("v".repeat(600)))));
     }
 
     @Test
     void recordThatHasBecomeFarTooLongIsSplit() {
         journal.startRecording();
         var journaller = new CommandJournaller(journal, 1000);
-        journaller.beginGroup();
+        journaller.beginTransaction();
         journaller.recordCall(set("v".repeat(600)), 0, 1, 0, 0);
 
         journaller.recordCall(set("v".repeat(2800)), 0, 1, 0, 0);
 
         assertTrue(journal.end() > 600 && journal.end() < 2800, "the first part is in the journal");
-        assertTrue(journaller.endGroup() > 3400);
+        assertTrue(journaller.endTransaction() > 3400);
     }
 
     @Test
@@ -134,16 +134,18 @@ class CommandJournallerTest {
         var call = set("v");
         call.journalAs(1).bulk("FLUSHALL");
         long start = journal.end();
-        long bytes = journaller.recordKeyContents(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1)
-                - start;
-        call.clearRecord();
+        long bytes =
+                journaller.recordKeyContents(call, CommandException.INTERNAL_ERROR, new KeyPositions(), _ -> true, 0, 1)
+                        - start;
+        call.clearJournalRecord();
 
         call.journalAs(1).bulk("FLUSHALL");
         call.journalAs(2).bulk("DEL");
 
         assertEquals(
                 start + 2 * bytes,
-                journaller.recordKeyContents(call, CommandException.INTERNAL, new KeyPositions(), _ -> true, 0, 1));
+                journaller.recordKeyContents(
+                        call, CommandException.INTERNAL_ERROR, new KeyPositions(), _ -> true, 0, 1));
     }
 
     @ParameterizedTest
@@ -156,8 +158,8 @@ class CommandJournallerTest {
     }
 
     @Test
-    void commandThatHitsABugIsNotJournalledIfItsKeysDoNotFit() {
-        assertEquals(0, recordLargeKey(VALUE_BYTES / 2, CommandException.INTERNAL));
+    void internalErrorIsNotJournalledIfTheCommandsKeysDoNotFit() {
+        assertEquals(0, recordLargeKey(VALUE_BYTES / 2, CommandException.INTERNAL_ERROR));
     }
 
     private long recordLargeKey(long recordBytesMax, CommandException failure) {
@@ -165,7 +167,7 @@ class CommandJournallerTest {
         var call = set("v");
         var keys = new KeyPositions();
         call.command().findKeys(call, keys);
-        call.data().beginCommand(0, 0);
+        call.dataAccess().beginCommand(0, 0);
         keyspace.locks().lock(call.at(1).slot());
         try {
             call.strings().set(call.at(1), Slice.of("v".repeat(VALUE_BYTES)), Strings.NO_EXPIRY, Event.SET);
@@ -177,7 +179,7 @@ class CommandJournallerTest {
     }
 
     @Test
-    void commandWithoutKeysThatOnlyHitsABugIsNotJournalled() {
+    void keylessCommandWithAnInternalErrorIsNotJournalled() {
         journal.startRecording();
         long end = journal.end();
 

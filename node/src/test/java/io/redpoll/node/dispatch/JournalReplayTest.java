@@ -13,7 +13,7 @@ class JournalReplayTest {
         "SET k 2 XX GET KEEPTTL, $1",
         "MSETEX 1 k 2 KEEPTTL, :1"
     })
-    void expiryIsKept(String command, String reply) {
+    void replayKeepsExpiryTimes(String command, String reply) {
         try (var node = new ModelNode()) {
             node.expect("+OK", "SET", "k", "1", "PX", 5000);
             node.expect(reply, (Object[]) command.split(" ", -1));
@@ -22,7 +22,7 @@ class JournalReplayTest {
     }
 
     @Test
-    void transactionReturnsToItsFirstDatabase() {
+    void transactionThatSwitchesDatabasesAndBackIsReplayed() {
         try (var node = new ModelNode()) {
             node.expect("+OK", "MULTI");
             node.expect("+QUEUED", "SET", "first", "1");

@@ -132,7 +132,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void queueDropsItsKeyWithItsLastClient() {
+    void waitQueueReleasesItsKeyWhenItsLastClientLeaves() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         loop.client(dispatch).ask("BLPOP foo 0");
         var queue = dispatch.keyWaits().queuesOfDb(0).getFirst();
@@ -173,7 +173,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void clientThatNeedsItsKeyGetsAnErrorWhenItIsDeleted() {
+    void blockedClientGetsAnErrorIfItsRequiredKeyIsDeleted() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var watching = loop.client(dispatch);
         var other = loop.client(dispatch);
@@ -188,7 +188,7 @@ class KeyWaitsTest {
             assertEquals("+OK", other.ask("SET foo y"));
             loop.runTasks();
             assertTrue(watching.session.isWaiting());
-            assertEquals(1, dispatch.keyWaits().keyCountFailingOnDeletion());
+            assertEquals(1, dispatch.keyWaits().keysFailingWaitersOnDeletion());
             loss.lines().forEach(other::ask);
             loop.runTasks();
             assertEquals(errors.get(loss), watching.takeReplies(), loss);
@@ -203,7 +203,7 @@ class KeyWaitsTest {
         assertEquals("", watching.ask("WATCHING foo"));
         try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$3\r\nSET\r\n$3\r\nfoo\r\n$5\r\nready\r\n");
-            applier.apply(0, record.address(), record.length());
+            applier.applyRecord(0, record.address(), record.length());
         }
         loop.runTasks();
         assertEquals("+OK", watching.takeReplies());
@@ -218,11 +218,11 @@ class KeyWaitsTest {
         state.restrict(ServingState.PAUSED_FOR_HAND_OVER);
         try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$5\r\nRPUSH\r\n$3\r\nfoo\r\n$1\r\nx\r\n");
-            applier.apply(0, record.address(), record.length());
+            applier.applyRecord(0, record.address(), record.length());
         }
         loop.runTasks();
         assertEquals("", waiting.takeReplies());
-        dispatch.pauses().end(ServingState.PAUSED_FOR_HAND_OVER);
+        dispatch.pauses().endPause(ServingState.PAUSED_FOR_HAND_OVER);
         loop.runTasks();
         assertEquals("*2\r\n$3\r\nfoo\r\n$1\r\nx", waiting.takeReplies());
     }
@@ -230,7 +230,7 @@ class KeyWaitsTest {
     /// The write has already run when it turns out that the blocked client needs a lock that another thread holds.
     @ParameterizedTest
     @ValueSource(strings = {"LPUSH foo x", "MULTI\r\nLPUSH foo x\r\nEXEC"})
-    void writeRunsOnceIfASlowCommandKeepsALockOfTheBlockedClient(String write) {
+    void writeRunsOnceIfTheClientItWakesMustWaitForALock(String write) {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var blocked = loop.client(dispatch);
         var writer = loop.client(dispatch);
@@ -252,7 +252,7 @@ class KeyWaitsTest {
     }
 
     @Test
-    void blockedClientDoesNotWaitForASlowCommandThatHoldsNoneOfItsLocks() {
+    void blockedClientDoesNotWaitForAnUnrelatedSlowCommand() {
         var dispatch = dispatch(new ServingState(false, TwoNodes.SELF));
         var blocked = loop.client(dispatch);
         blocked.ask("BLMOVE foo bar LEFT LEFT 0");
@@ -273,7 +273,7 @@ class KeyWaitsTest {
         var waiting = loop.client(dispatch);
         assertEquals("", waiting.ask("BLPOP foo 1"));
         assertEquals(1, dispatch.keyWaits().waitCountWithTimeout());
-        var reason = waiting.session.waiting();
+        var reason = waiting.session.currentWait();
         assertTrue(reason != null);
         reason.cancel();
         assertEquals(0, dispatch.keyWaits().waitCountWithTimeout());

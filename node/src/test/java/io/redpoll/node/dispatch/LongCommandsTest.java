@@ -54,8 +54,8 @@ class LongCommandsTest {
         workers.lock(2);
         var waitsForOne = client();
         var waitsForOther = client();
-        pauses.pauseSession(waitsForOne, 1, pauses.wakeUps());
-        pauses.pauseSession(waitsForOther, 2, pauses.wakeUps());
+        pauses.pauseSession(waitsForOne, 1, pauses.wakeUpCount());
+        pauses.pauseSession(waitsForOther, 2, pauses.wakeUpCount());
         workers.unlock(1);
         one.end();
         assertFalse(waitsForOne.isWaiting());
@@ -71,7 +71,7 @@ class LongCommandsTest {
         scripts.begin(false);
         var client = client();
         var pauses = new Pauses(state, new SlotLocks(), () -> {});
-        pauses.pauseSession(client, 1, pauses.wakeUps());
+        pauses.pauseSession(client, 1, pauses.wakeUpCount());
         assertFalse(client.isWaiting());
     }
 
@@ -80,12 +80,12 @@ class LongCommandsTest {
     }
 
     @Test
-    void repeatedTaskIsKeptOnce() {
+    void taskRegisteredTwiceRunsOnce() {
         var runs = new AtomicInteger();
         Runnable task = runs::incrementAndGet;
         var script = scripts.begin(false);
-        scripts.runAfterNextEnd(task);
-        scripts.runAfterNextEnd(task);
+        scripts.runAfterNextCommandEnds(task);
+        scripts.runAfterNextCommandEnds(task);
         script.end();
         assertEquals(1, runs.get());
     }

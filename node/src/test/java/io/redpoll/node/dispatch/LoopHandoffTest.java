@@ -142,7 +142,7 @@ class LoopHandoffTest {
     /// The estimate looks for the list in database 0.
     @Test
     @Rotates
-    void transactionThatIsSlowerThanEstimatedDoesNotKeepTheEventLoop() throws IOException {
+    void underestimatedTransactionDoesNotBlockTheEventLoop() throws IOException {
         for (var command : List.of("SELECT 1", "RPUSH l" + " 1".repeat(10_000), "SELECT 0", "MULTI", "SELECT 1")) {
             slow.ask(command);
         }

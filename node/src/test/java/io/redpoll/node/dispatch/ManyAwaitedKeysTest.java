@@ -16,7 +16,7 @@ class ManyAwaitedKeysTest {
     private static final int STREAMS = 300;
 
     @Test
-    void clientsGetTheOneMatchingEntryOfATransactionThatChangesAllKeys() throws IOException {
+    void blockedClientsGetTheOnlyMatchWhenAllTheirKeysChange() throws IOException {
         try (var node = TestServers.start();
                 var writer = new RespClient(node.port());
                 var first = new RespClient(node.port());

@@ -349,7 +349,7 @@ public final class ModelNode implements AutoCloseable {
             while (records.poll(1 << 20)) {
                 long end = records.polledAddress() + records.polledBytes();
                 for (long frame = records.polledAddress(); frame < end; frame += Frame.totalBytes(frame)) {
-                    applier.apply(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
+                    applier.applyRecord(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }
             }
             expectSame(other, "the journal's replay");

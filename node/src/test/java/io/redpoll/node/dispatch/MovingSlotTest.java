@@ -173,7 +173,7 @@ class MovingSlotTest {
             ARRIVING, true,  1, 1, TRYAGAIN
             GONE,     false, 1, 0, MOVED
             """)
-    void aCommandRunsWhereItsKeysAre(String slot, boolean isAsking, int present, int missing, String outcome) {
+    void commandRunsOnTheNodeThatHasItsKeys(String slot, boolean isAsking, int present, int missing, String outcome) {
         state.setSlotMap(
                 switch (slot) {
                     case "LEAVING" -> map(SELF, OTHER);
@@ -229,7 +229,7 @@ class MovingSlotTest {
 
     /// Otherwise a key could remain when the slot gets its new owner.
     @Test
-    void noKeyIsCreatedInASlotThatIsLeaving() {
+    void noKeyIsCreatedInAMigratingSlot() {
         state.setSlotMap(map(SELF, OTHER));
         assertEquals(ASK, client.ask("SET {k}new 1"));
         assertEquals(ASK, client.ask("LPUSH {k}new 1"));
@@ -294,7 +294,7 @@ class MovingSlotTest {
     }
 
     @Test
-    void aClientBlockedHereIsSentToTheNewOwner() {
+    void blockedClientIsRedirectedToTheNewOwner() {
         var blocked = loop.client(dispatch);
         assertEquals("", blocked.ask("BLPOP {k}list 0"));
         state.setSlotMap(map(SELF, OTHER));
@@ -385,14 +385,14 @@ class MovingSlotTest {
             client.ask("MULTI");
             assertEquals("+QUEUED", client.ask("SET {k}1 x"));
         }
-        dispatch.pauses().begin(ServingState.SLOTS_FROZEN);
+        dispatch.pauses().beginPause(ServingState.SLOTS_FROZEN);
         state.setFrozenSlots(
                 List.of(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT).build()));
         assertEquals("", client.ask(command));
         assertTrue(client.session.isWaiting());
         assertEquals("+OK", loop.client(dispatch).ask("SET other 1"));
         state.setFrozenSlots(List.of());
-        dispatch.pauses().end(ServingState.SLOTS_FROZEN);
+        dispatch.pauses().endPause(ServingState.SLOTS_FROZEN);
         loop.runTasks();
         assertFalse(client.session.isWaiting());
         assertNotEquals("", client.ask(command), "it is sent again, as the connection does");

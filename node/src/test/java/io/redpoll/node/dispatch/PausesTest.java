@@ -35,9 +35,9 @@ class PausesTest {
 
     @Test
     void clientContinuesIfThePauseHasJustEnded() {
-        dispatch.pauses().begin(ServingState.SLOTS_FROZEN);
+        dispatch.pauses().beginPause(ServingState.SLOTS_FROZEN);
 
-        assertFalse(waitsAfter(() -> dispatch.pauses().end(ServingState.SLOTS_FROZEN)));
+        assertFalse(waitsAfter(() -> dispatch.pauses().endPause(ServingState.SLOTS_FROZEN)));
     }
 
     @Test

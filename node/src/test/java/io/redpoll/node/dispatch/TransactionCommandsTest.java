@@ -467,7 +467,7 @@ class TransactionCommandsTest {
     }
 
     @Test
-    void keyThatIsMovedIntoTheWatchedDatabaseStopsExec() {
+    void execFailsIfAWatchedKeyIsMovedIntoItsDatabase() {
         transcript("""
                 > SELECT 1
                 < +OK

@@ -34,7 +34,7 @@ class TurnLimitTest {
     }
 
     @Test
-    void floodOfOneCommandIsSpreadOverTurnsAndDelaysNoOtherCommand() {
+    void floodOfOneCommandIsThrottledWithoutDelayingOthers() {
         dispatch.commands(CommandTable.of(new Reports()));
         var dispatcher = dispatch.dispatcher();
         var flood = Stream.generate(() -> client(dispatcher)).limit(20).toList();
@@ -51,7 +51,7 @@ class TurnLimitTest {
     }
 
     @Test
-    void floodOfTransactionsIsSpreadOverTurns() {
+    void floodOfTransactionsIsSpreadOverLoopIterations() {
         dispatch.commands(CommandTable.of(new Reports(), new TransactionCommands()));
         var dispatcher = dispatch.dispatcher();
         var flood = Stream.generate(() -> client(dispatcher)).limit(20).toList();
@@ -65,7 +65,7 @@ class TurnLimitTest {
     }
 
     @Test
-    void floodOfAnUnderestimatedCommandIsSpreadOverTurns() {
+    void floodOfAnUnderestimatedCommandIsSpreadOverLoopIterations() {
         dispatch.commands(CommandTable.of(new Reports()));
         var dispatcher = dispatch.dispatcher();
         var flood = Stream.generate(() -> client(dispatcher)).limit(20).toList();

@@ -108,7 +108,7 @@ class UnderestimatedWorkTest {
     }
 
     @Test
-    void transactionHandsOffItsLoop() {
+    void slowTransactionHandsItsEventLoopToAnotherThread() {
         var client = loop.client(dispatch);
         client.allowHandoff();
 
@@ -142,7 +142,7 @@ class UnderestimatedWorkTest {
         }
 
         new OffloadedSession(dispatch.dispatcher())
-                .run(queued, null, request, 4)
+                .runCommand(queued, null, request, 4)
                 .release();
 
         request.release();
@@ -150,7 +150,7 @@ class UnderestimatedWorkTest {
     }
 
     @Test
-    void loopDoesNotWaitUntilAScriptHasItsUndeclaredKey() throws Exception {
+    void eventLoopIsNotBlockedByAScriptAwaitingAnUndeclaredKey() throws Exception {
         var locks = keyspace.locks();
         int slot = Math.max(Slice.of("a").slot(), Slice.of("b").slot());
         locks.lock(slot);
@@ -171,11 +171,11 @@ class UnderestimatedWorkTest {
     }
 
     @Test
-    void commandOfAMigrationHoldsBackOnlyItsReaders() throws Exception {
+    void slowMigratedCommandDelaysOnlyReadersOfItsKeys() throws Exception {
         try (var client = dispatch.internalClients().open()) {
             client.commandBuffer().array(3);
             List.of("SLOW", "k", "1000000").forEach(client.commandBuffer()::bulk);
-            client.run(0);
+            client.runBufferedCommands(0);
         }
 
         assertEquals(List.of(true), wasKnown);
@@ -269,7 +269,7 @@ class UnderestimatedWorkTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"SETRANGE k 20000000 x", "RPUSH k LARGE LARGE"})
-    void snapshotOfALargeValueHoldsBackOnlyItsReaders(String write) {
+    void snapshotOfALargeValueDelaysOnlyItsReaders(String write) {
         loop.client(dispatch).ask(write.replace("LARGE", "x".repeat(10_000_000)));
 
         assertTrue(beginSnapshot().saveRemainingRecords());
@@ -279,7 +279,7 @@ class UnderestimatedWorkTest {
     }
 
     @Test
-    void recordThatCopiesALargeValueForASnapshotHoldsBackOnlyItsReaders() {
+    void replayThatCopiesAValueForASnapshotDelaysOnlyItsReaders() {
         loop.client(dispatch).ask("SETRANGE k 20000000 x");
         var snapshot = beginSnapshot();
 
@@ -302,7 +302,7 @@ class UnderestimatedWorkTest {
     }
 
     @Test
-    void copiesOfSeveralValuesForASnapshotAddUp() {
+    void costsOfCopyingSeveralValuesForASnapshotAddUp() {
         var client = loop.client(dispatch);
         List.of("a", "b", "c").forEach(key -> client.ask("RPUSH " + key + " x".repeat(5_000)));
         var snapshot = beginSnapshot();
@@ -324,7 +324,7 @@ class UnderestimatedWorkTest {
         consumer.ask("BLMOVE jobs done LEFT LEFT 0");
         Await.until("the worker has finished", () -> {
             loop.runTasks();
-            return !consumer.session.isWaiting() || consumer.session.waiting() instanceof KeyWait;
+            return !consumer.session.isWaiting() || consumer.session.currentWait() instanceof KeyWait;
         });
         assertEquals("", consumer.takeReplies());
         Await.until("its locks are free", () -> !dispatch.longCommands().isAnyRunning());
@@ -446,7 +446,7 @@ class UnderestimatedWorkTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"SCAN 0", "KEYS *", "RANDOMKEY"})
-    void scanLeavesItsWorkerWhenAScriptIsOverdue(String command) {
+    void scanFreesItsWorkerThreadWhenAScriptIsOverdue(String command) {
         apply("SET k v");
         int slot = Slice.of("k").slot();
         var script = dispatch.longCommands().begin(false);
@@ -468,7 +468,7 @@ class UnderestimatedWorkTest {
     @Test
     void workerServesTheRestOfManyBlockedClients() {
         var clients = Stream.generate(() -> loop.client(dispatch))
-                .limit(BlockedClientWaker.ON_LOOP_CLIENTS_MIN + 1)
+                .limit(BlockedClientWaker.CLIENTS_BEFORE_OFFLOAD_MIN + 1)
                 .toList();
         clients.forEach(client -> client.ask("SLOWWAIT k"));
 
@@ -540,7 +540,7 @@ class UnderestimatedWorkTest {
     private void apply(String... commands) {
         try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.US_ASCII));
-            applier.apply(0, record.address(), record.length());
+            applier.applyRecord(0, record.address(), record.length());
         }
     }
 
@@ -580,7 +580,7 @@ class UnderestimatedWorkTest {
 
         void slowWait(Call call) {
             call.control().blockOnKeys(call, new AwaitedKeys(1, 1, Type.STRING, 0, false, null, (retry, _) -> {
-                work(BlockedClientWaker.ON_LOOP_NS_MAX / BlockedClientWaker.ON_LOOP_CLIENTS_MIN);
+                work(BlockedClientWaker.EVENT_LOOP_NS_MAX / BlockedClientWaker.CLIENTS_BEFORE_OFFLOAD_MIN);
                 retry.reply().bulk(Thread.currentThread().getName());
                 return true;
             }));

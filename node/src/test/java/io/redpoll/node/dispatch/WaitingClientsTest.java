@@ -88,7 +88,7 @@ class WaitingClientsTest {
     }
 
     @Test
-    void pendingOutcomeCountsTowardsItsLimitUntilTheReplyIsSent() {
+    void backgroundCommandCountsTowardsTheLimitUntilItReplies() {
         var client = loop.client(dispatch);
         var next = loop.client(dispatch);
 
@@ -106,8 +106,8 @@ class WaitingClientsTest {
         var waits = dispatch.keyWaits();
 
         for (int i = 0; i < 3; i++) {
-            waits.queuesOfDb(0).forEach(waits::retrySoon);
-            waits.retryAll(0);
+            waits.queuesOfDb(0).forEach(waits::scheduleDelayedRetry);
+            waits.scheduleRetriesForDb(0);
         }
 
         assertEquals(1, loop.pendingTasks());
@@ -115,7 +115,7 @@ class WaitingClientsTest {
     }
 
     @Test
-    void nextClientInheritsTheRetryOfOneThatWasServed() {
+    void nextBlockedClientInheritsTheRetryOfAServedClient() {
         var first = loop.client(dispatch);
         var second = loop.client(dispatch);
         first.ask("XREAD BLOCK 0 STREAMS a b 0 0");
@@ -131,7 +131,7 @@ class WaitingClientsTest {
     void timedRetriesEndWhenTheClientLeavesBetweenTwoKeys() {
         var client = loop.client(dispatch);
         client.ask("RETRYWAIT k");
-        var wait = Objects.requireNonNull(client.session.waiting());
+        var wait = Objects.requireNonNull(client.session.currentWait());
         loop.runScheduledTasks();
         int retriesBefore = retries.get();
 
@@ -166,7 +166,7 @@ class WaitingClientsTest {
     void timeoutDoesNotWaitWhileAWorkerServesItsClient(boolean finds) {
         var client = clientThatIsBeingServed();
 
-        Objects.requireNonNull(client.session.waiting()).unblock(null);
+        Objects.requireNonNull(client.session.currentWait()).unblock(null);
         isFound.complete(finds);
 
         assertEquals(finds ? "+OK" : "*-1", client.awaitReply());
@@ -176,7 +176,7 @@ class WaitingClientsTest {
     void disconnectDoesNotWaitWhileAWorkerServesItsClient() {
         var client = clientThatIsBeingServed();
 
-        Objects.requireNonNull(client.session.waiting()).cancel();
+        Objects.requireNonNull(client.session.currentWait()).cancel();
 
         assertTrue(dispatch.longCommands().isAnyRunning());
         assertFalse(dispatch.keyWaits().isActive());
@@ -194,7 +194,7 @@ class WaitingClientsTest {
     private void apply(String... commands) {
         try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of(new String(RespCommands.encode(commands), StandardCharsets.US_ASCII));
-            applier.apply(0, record.address(), record.length());
+            applier.applyRecord(0, record.address(), record.length());
         }
     }
 

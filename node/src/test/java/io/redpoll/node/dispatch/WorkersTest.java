@@ -89,7 +89,7 @@ class WorkersTest {
     }
 
     @Test
-    void transactionsAndScriptsRunSlowCommandsInPlace() throws IOException {
+    void transactionsAndScriptsDoNotOffloadSlowCommands() throws IOException {
         peer.ask("MULTI");
         peer.ask("LRANGE list 0 -1");
         peer.ask("SUNIONSTORE copy set set");

@@ -64,7 +64,7 @@ final class Asked {
                     command.subcommand(Slice.of("").point(requests.address(0, 1), requests.length(0, 1))), line);
         }
         var call = new Call(nobody(DispatchControl.class), keyspace.openAccess(), session, command);
-        call.begin(session, command, requests, 0);
+        call.resetForRequest(session, command, requests, 0);
         try {
             if (!command.acceptsArgumentCount(call.count())) {
                 throw CommandException.wrongNumberOfArguments(command.name);

@@ -281,12 +281,12 @@ class SlotMigrationsTest {
         cluster.holdProposals(proposal -> proposal.getTransfer().getStep() == Step.COMMIT);
         migrate("");
         cluster.awaitHeldProposal();
-        var work = BackgroundWork.begin(HeapBudget.COMMANDS.bytesMax() / 8);
+        var work = BackgroundWork.admit(HeapBudget.COMMANDS.bytesMax() / 8);
         try {
             var reply = cluster.atSource.ask("CLUSTER CANCELSLOTMIGRATIONS");
             assertTrue(reply.startsWith("-ERR Some slots may still move"), reply);
         } finally {
-            work.end();
+            work.release();
         }
     }
 

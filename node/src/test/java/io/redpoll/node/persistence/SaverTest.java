@@ -91,7 +91,7 @@ class SaverTest {
     private void write() {
         try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n");
-            applier.apply(0, record.address(), record.length());
+            applier.applyRecord(0, record.address(), record.length());
         }
     }
 

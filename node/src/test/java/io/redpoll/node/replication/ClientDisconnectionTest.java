@@ -93,7 +93,7 @@ class ClientDisconnectionTest {
         master.client.send("BLPOP list 0");
         TestNode.await(
                 "the client is blocked",
-                () -> master.sessions.all().stream().anyMatch(session -> session.waiting() != null));
+                () -> master.sessions.all().stream().anyMatch(session -> session.currentWait() != null));
         assertTrue(master.promise(2, SENTINEL).getGranted());
         assertTrue(master.client.read().startsWith("UNBLOCKED"));
         assertTrue(master.client.isClosedByNode());

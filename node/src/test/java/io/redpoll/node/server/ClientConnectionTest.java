@@ -115,7 +115,14 @@ class ClientConnectionTest {
         channel.config().setAllocator(allocator);
         channel.pipeline()
                 .addLast(new ClientConnection(
-                        channel, User.UNRESTRICTED, () -> elapsedNs, limits, sessions, ReplyGate.OPEN, runner, closed));
+                        channel,
+                        User.UNRESTRICTED,
+                        () -> elapsedNs,
+                        limits,
+                        sessions,
+                        ReplyGate.ALWAYS_OPEN,
+                        runner,
+                        closed));
         channel.pipeline().fireChannelActive();
         return channel;
     }
@@ -394,7 +401,7 @@ class ClientConnectionTest {
             }
 
             @Override
-            public boolean repliesAfterReplicationSend(Session session) {
+            public boolean shouldSendToReplicasFirst(Session session) {
                 return true;
             }
         };
@@ -440,7 +447,7 @@ class ClientConnectionTest {
                     () -> 0,
                     ServerLimits.DEFAULT,
                     sessions,
-                    ReplyGate.OPEN,
+                    ReplyGate.ALWAYS_OPEN,
                     runner,
                     closed);
             for (int i = 0; i < 100; i++) {

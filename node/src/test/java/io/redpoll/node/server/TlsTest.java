@@ -249,7 +249,7 @@ class TlsTest {
                 var operator = server.operator()) {
             assertEquals("+PONG", operator.ask("PING"));
             var admitted = new ArrayList<Socket>();
-            while (admitted.size() < 2 + SurplusConnections.COUNT_MAX) {
+            while (admitted.size() < 2 + SurplusConnections.WAITING_CONNECTIONS_MAX) {
                 admitted.add(silent(server));
             }
             try {

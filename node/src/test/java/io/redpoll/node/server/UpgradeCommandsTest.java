@@ -147,7 +147,7 @@ class UpgradeCommandsTest {
     private static String upgradeAfterSilentClients(int port) throws IOException {
         var connections = new ArrayList<RespClient>();
         try {
-            while (connections.size() <= SurplusConnections.COUNT_MAX) {
+            while (connections.size() <= SurplusConnections.WAITING_CONNECTIONS_MAX) {
                 connections.add(new RespClient(port));
             }
             return connections.getLast().ask("UPGRADE");

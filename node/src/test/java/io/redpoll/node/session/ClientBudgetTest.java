@@ -110,7 +110,7 @@ class ClientBudgetTest {
     }
 
     @Test
-    void disconnectedClientHoldsNothing() {
+    void disconnectedClientHoldsNoMemory() {
         var gone = client("gone");
         gone.chargeHeap(1000);
         gone.releaseHeap();
@@ -120,7 +120,7 @@ class ClientBudgetTest {
     }
 
     @Test
-    void replyIsRefusedBeforeItTakesMoreThanConfigured() {
+    void replyAboveTheConfiguredMemoryLimitIsRefused() {
         var client = client("client");
         assertTrue(sessions.budget().tryMakeRoomForReply(client, CONFIGURED_BYTES_MAX / 2));
         assertFalse(sessions.budget().tryMakeRoomForReply(client, CONFIGURED_BYTES_MAX + 1));
@@ -159,7 +159,7 @@ class ClientBudgetTest {
         session.mailbox().put(new LongMessage(new Mailbox.SharedBytes(0), copies), 0);
 
         assertEquals(0, copies.get());
-        assertEquals(0, session.mailbox().waitingBytes());
+        assertEquals(0, session.mailbox().queuedBytes());
     }
 
     private record LongMessage(Mailbox.SharedBytes sharedBytes, AtomicInteger copies) implements Mailbox.PushMessage {

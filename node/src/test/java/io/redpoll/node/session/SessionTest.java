@@ -24,13 +24,13 @@ class SessionTest {
 
     /// For example, a client that sends MONITOR and RESET repeatedly.
     @Test
-    void eachOwnerHasOneDisconnectTask() {
+    void disconnectTaskReplacesTheEarlierOneOfItsOwner() {
         var ended = new ArrayList<String>();
         var session =
                 new Session(1, new DiscardingConnection("here"), new RespWriter(UnpooledByteBufAllocator.DEFAULT), 0);
-        session.onDisconnect("monitor", () -> ended.add("monitor"));
-        session.onDisconnect("subscriber", () -> ended.add("subscriber"));
-        session.onDisconnect("monitor", () -> ended.add("monitor again"));
+        session.addDisconnectTask("monitor", () -> ended.add("monitor"));
+        session.addDisconnectTask("subscriber", () -> ended.add("subscriber"));
+        session.addDisconnectTask("monitor", () -> ended.add("monitor again"));
         session.runDisconnectTasks();
         assertEquals(List.of("monitor again", "subscriber"), ended);
     }

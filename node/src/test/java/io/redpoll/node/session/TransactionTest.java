@@ -19,7 +19,7 @@ class TransactionTest {
         int growths = 0;
         int capacity = 0;
         for (int i = 0; i < 1000; i++) {
-            transaction.add(pool, command.address(), command.size(), 1);
+            transaction.queueRequest(pool, command.address(), command.size(), 1);
             int now = Objects.requireNonNull(transaction.queue()).capacity();
             growths += now > capacity ? 1 : 0;
             capacity = now;

@@ -36,7 +36,7 @@ final class DeferredWork {
     ///
     /// @throws CommandException if there is too much [BackgroundWork]
     static void runAndReply(Call call, Work work) {
-        var task = BackgroundWork.begin(
+        var task = BackgroundWork.admit(
                 REQUEST_OVERHEAD_BYTES + (long) ARGUMENT_OVERHEAD_BYTES * call.count() + 2 * call.argumentBytesFrom(0));
         var session = call.session();
         session.beginWait(() -> {});
@@ -45,10 +45,10 @@ final class DeferredWork {
             try {
                 reply = runCatchingErrors(work);
             } catch (Error fatal) {
-                task.end();
+                task.release();
                 throw fatal;
             }
-            task.endWithReply(session.connection(), () -> {
+            task.releaseOnReply(session.connection(), () -> {
                 if (!session.isClosing()) {
                     session.replyAndWake(reply);
                 }
@@ -71,7 +71,7 @@ final class DeferredWork {
             return reply -> reply.error(text);
         } catch (RuntimeException bug) {
             LOG.log(Level.SEVERE, "Internal error in a command", bug);
-            return reply -> reply.error(CommandException.INTERNAL.wireBytes());
+            return reply -> reply.error(CommandException.INTERNAL_ERROR.wireBytes());
         }
     }
 }

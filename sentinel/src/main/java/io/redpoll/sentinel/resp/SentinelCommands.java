@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.resp;
 
-import static io.redpoll.node.command.Command.holdsSubcommands;
+import static io.redpoll.node.command.Command.declareContainer;
 import static io.redpoll.node.command.Command.runs;
 import static io.redpoll.node.command.Flag.ADMIN;
 
@@ -73,7 +73,7 @@ public final class SentinelCommands implements Family {
         return Group.SENTINEL;
     }
 
-    final Command sentinel = holdsSubcommands("sentinel")
+    final Command sentinel = declareContainer("sentinel")
             .does("Commands for monitored masters and their sentinels.")
             .since("2.8.4", "Depends on the subcommand")
             .asContainer();
@@ -418,7 +418,7 @@ public final class SentinelCommands implements Family {
     final Command help = runs("sentinel|help")
             .does("Explains the subcommands.")
             .since("6.2.0", "O(1)")
-            .by(CommandHelp::run);
+            .by(CommandHelp::replyWithHelp);
 
     private ControlState state() {
         return plane.group().state();

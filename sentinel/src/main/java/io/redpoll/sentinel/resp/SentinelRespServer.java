@@ -137,7 +137,7 @@ public final class SentinelRespServer implements AutoCloseable {
                 limits,
                 EVENT_LOOP_COUNT,
                 sessions,
-                ReplyGate.OPEN,
+                ReplyGate.ALWAYS_OPEN,
                 tls,
                 () -> new SentinelRunner(commandTable, clock, accounts.auditLog()),
                 loopWatch);

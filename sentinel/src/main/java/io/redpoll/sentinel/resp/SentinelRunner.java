@@ -162,12 +162,12 @@ final class SentinelRunner implements Runner, DispatchControl {
             next = new Call(this, () -> nowMs, session, command);
             reusableCall = next;
         }
-        next.begin(session, command, requests, request);
+        next.resetForRequest(session, command, requests, request);
         return next;
     }
 
     @Override
-    public long stepsOnLoopMax() {
+    public long eventLoopWorkMax() {
         return STEPS_ON_LOOP_MAX;
     }
 

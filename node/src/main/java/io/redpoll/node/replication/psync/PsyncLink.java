@@ -206,7 +206,7 @@ final class PsyncLink implements MasterLink {
     private void onDisconnected() {
         closeConnection();
         buffer.clear();
-        applier.begin(0); // frees an open transaction
+        applier.reset(0); // frees an open transaction
         if (linkState == FeedReceiver.Link.CONNECTED) {
             downSinceNs = data.monotonicClock().nowNs();
         }
@@ -319,7 +319,7 @@ final class PsyncLink implements MasterLink {
     }
 
     private void onSynchronized() {
-        applier.begin(position.database());
+        applier.reset(position.database());
         replicationId = position.replicationId();
         linkState = FeedReceiver.Link.CONNECTED;
         hasMasterData = true;
@@ -465,7 +465,7 @@ final class PsyncLink implements MasterLink {
             buffer.discardFirst((int) done);
             data.keyspace().afterReplicatedWrite();
             position = position.advancedBy(openBefore + done - applier.openTransactionBytes(), applier.database());
-            if (applier.takeAckRequest()) {
+            if (applier.getAndClearAckRequested()) {
                 sendAcknowledgement(connection);
             }
         }
@@ -478,7 +478,7 @@ final class PsyncLink implements MasterLink {
         var limit = data.keyspace().loadLimit();
         limit.beginReplication();
         try {
-            long done = applier.run(buffer.address(), buffer.size(), () -> isStopped);
+            long done = applier.applyCompleteCommands(buffer.address(), buffer.size(), () -> isStopped);
             if (limit.isExceeded()) {
                 data.recovery().missingWrites().onApplyFailed();
                 throw new ReplicaFullException();

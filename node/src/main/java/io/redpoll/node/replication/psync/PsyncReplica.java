@@ -170,7 +170,7 @@ final class PsyncReplica implements Replica {
         long beganNs = psyncReplicas.clock().nowNs();
         psyncReplicas.connectedReplicas().countFullSync();
         var version = psyncReplicas.saver().rdbVersion();
-        if (version == RdbVersion.AUTO && introduction.isValkey9()) {
+        if (version == RdbVersion.AUTO && introduction.isValkey9OrLater()) {
             version = RdbVersion.VALKEY_9;
         }
         var contents = new Saver.Contents(!introduction.excludesKeys(), !introduction.excludesFunctions(), version);
@@ -227,7 +227,7 @@ final class PsyncReplica implements Replica {
     ///
     /// @return whether the replica has disconnected
     private boolean onSnapshotProgress() {
-        if (introduction.wantsOffsetEarly()) {
+        if (introduction.wantsEarlyFullResyncReply()) {
             announceOffset();
         }
         return endReason != null;

@@ -132,7 +132,7 @@ public final class PsyncReplicas implements AutoCloseable {
             session.connection().push(before, () -> {});
         }
         session.becomeReplica();
-        session.onDisconnect(this, () -> replica.disconnect("the replica has disconnected"));
+        session.addDisconnectTask(this, () -> replica.disconnect("the replica has disconnected"));
         connectedReplicas.add(replica);
         return replica;
     }

@@ -119,18 +119,18 @@ public final class SyncCommands implements Family {
         for (int i = 1; i < call.count(); i += 2) {
             var value = call.at(i + 1);
             switch (Ascii.toLowerCase(call.at(i).toString())) {
-                case "listening-port" -> introduction.port((int) call.longAt(i + 1));
+                case "listening-port" -> introduction.setListeningPort((int) call.longAt(i + 1));
                 case "ip-address" -> {
                     var host = parseHost(value);
                     call.session()
                             .chargeHeap(
                                     2L * (host.length() - introduction.host().length()));
-                    introduction.setHost(host);
+                    introduction.setAnnouncedHost(host);
                 }
                 case "capa" -> introduction.addCapability(value.toString());
                 case "rdb-only" -> introduction.setWantsOnlySnapshot(parseZeroOrOne(call, i + 1));
                 case "rdb-filter-only" -> applyRdbFilter(introduction, value.toString());
-                case "version" -> introduction.setValkey9(isValkey9(value));
+                case "version" -> introduction.setValkey9OrLater(isValkey9(value));
                 case HAS_KEYS_OPTION -> requireKeys(call, i);
                 case "ack" -> {
                     handleAck(call, i);

@@ -96,7 +96,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         Runnable resetJournal = () -> data.journal().resetTo(startPosition, history);
         if (spillFile == null) {
             closeApplier();
-            return replacement.run(newKeyspace, resetJournal, applier.libraries(), isCancelled);
+            return replacement.run(newKeyspace, resetJournal, applier.librarySources(), isCancelled);
         }
         return replacement.runAfterDeletion(
                 newKeyspace,
@@ -104,7 +104,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
                 () -> {
                     spillFile.applyTo(applier);
                     closeApplier();
-                    return applier.libraries();
+                    return applier.librarySources();
                 },
                 isCancelled);
     }

@@ -164,7 +164,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
             }
             for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
                 if ((Frame.flags(frame) & (Frame.FLAG_EPOCH | Frame.FLAG_NOOP)) == 0) {
-                    applier.apply(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
+                    applier.applyRecord(Frame.db(frame), Frame.payloadAddress(frame), Frame.payloadLength(frame));
                 }
             }
             data.keyspace().loadLimit().requireRoom(length); // for the journal

@@ -45,7 +45,7 @@ record SnapshotSender(LocalData data, SnapshotStarter snapshots, Feed feed, Grpc
         long beganNs = data.monotonicClock().nowNs();
         var snapshot = snapshots.begin(encoder, () -> {
             feed.markSnapshotPosition();
-            encoder.writeLibraries(data.recovery().libraries().texts());
+            encoder.writeLibraries(data.recovery().libraries().sources());
         });
         long start = feed.beginSnapshot();
         boolean isComplete = snapshot.saveRemainingRecords(() -> sendBufferedBytes(snapshot, encoder, BATCH_BYTES));
