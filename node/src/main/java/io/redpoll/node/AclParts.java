@@ -23,7 +23,7 @@ final class AclParts {
                 cluster == null ? PeerRights.ServerKind.NODE : PeerRights.ServerKind.CLUSTER_NODE,
                 accounts.users(),
                 core.commands());
-        accounts.users().onChange(peers.server::endCallsWithRevokedRights);
+        accounts.users().setChangeListener(peers.server::endCallsWithRevokedRights);
         userChanges = accounts.changes(
                 clients.sessions,
                 clients.channels,

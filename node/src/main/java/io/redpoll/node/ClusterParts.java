@@ -227,7 +227,7 @@ final class ClusterParts implements AutoCloseable {
 
             @Override
             public boolean wouldKeepNodeLogin(List<String> lines) {
-                return rights.wouldKeepNodeLogin(lines, ClusterConfig.peerLogin(config));
+                return rights.wouldNodesStillAuthenticate(lines, ClusterConfig.peerLogin(config));
             }
         };
     }

@@ -43,7 +43,8 @@ final class PeriodicParts implements AutoCloseable {
         if (cluster != null) {
             blockingTasks.add(cluster.slotMigrations()::tick);
             blockingTasks.add(cluster.staleKeyCleaner()::tick);
-            blockingTasks.add(() -> acl.userChanges.publishEdits(core.commands().get()));
+            blockingTasks.add(
+                    () -> acl.userChanges.proposeLocalEdits(core.commands().get()));
         }
 
         nonBlockingTasks = new PeriodicTasks(core.timer(), operations);

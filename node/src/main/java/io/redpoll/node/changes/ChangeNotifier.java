@@ -63,8 +63,8 @@ public final class ChangeNotifier {
     /// Whether the next command must report its writes and events. The caller checks for blocked clients itself.
     public boolean isAnyObserverActive() {
         return watches.isActive()
-                || notifications.isOn()
-                || tracking.isOn()
+                || notifications.isEnabled()
+                || tracking.hasTrackingClients()
                 || (hasRegisteredObservers && isRegisteredObserverActive());
     }
 

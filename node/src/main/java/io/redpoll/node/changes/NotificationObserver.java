@@ -24,7 +24,7 @@ final class NotificationObserver implements KeyspaceObserver {
 
     @Override
     public boolean isActive() {
-        return notifications.isOn();
+        return notifications.isEnabled();
     }
 
     @Override

@@ -23,7 +23,7 @@ final class TrackingObserver implements KeyspaceObserver {
 
     @Override
     public boolean isActive() {
-        return tracking.isOn();
+        return tracking.hasTrackingClients();
     }
 
     @Override

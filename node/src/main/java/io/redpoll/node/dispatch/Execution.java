@@ -193,7 +193,7 @@ final class Execution implements KeyChangeListener {
                     && !command.has(Flag.BLOCKING)) {
                 call.expectBytesCopied(requestBytes);
             }
-            if (notifications.isOn()) {
+            if (notifications.isEnabled()) {
                 expectEventMatchingWork(call);
             }
             ArgumentMemory.reserve(call, requestBytes);
@@ -246,7 +246,7 @@ final class Execution implements KeyChangeListener {
         boolean isBlocking = call.command().has(Flag.BLOCKING);
         notifier.setBlockingCommand(isBlocking);
         if (call.command().mayMoveToWorker() && !isBlocking) {
-            call.expectWork(notifications.matchingSteps(call));
+            call.expectWork(notifications.patternMatchingCost(call));
         }
     }
 

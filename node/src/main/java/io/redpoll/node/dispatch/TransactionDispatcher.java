@@ -271,7 +271,7 @@ final class TransactionDispatcher {
             }
             var queuedCall = beginQueuedCall(session, command, i);
             steps += STEPS_PER_ARGUMENT * queuedCall.count() + estimateSteps(command, queuedCall);
-            steps += notifications.matchingSteps(queuedCall);
+            steps += notifications.patternMatchingCost(queuedCall);
         }
         return steps > Call.EVENT_LOOP_WORK_MAX;
     }

@@ -71,9 +71,9 @@ public final class BitFieldCommands implements Family {
     /// Replies with an array: for GET the number, for SET the old number, for INCRBY the sum; nil if the result did not
     /// fit and OVERFLOW FAIL applies.
     void bitfield(Call call) {
-        long reach = checkAndMeasureWrites(call);
+        long reach = validateAndMeasureWrites(call);
         if (reach == 0) {
-            get(call);
+            runReadOnlyOperations(call);
             return;
         }
         var key = call.at(1);
@@ -95,7 +95,7 @@ public final class BitFieldCommands implements Family {
             int type = parseType(options.value());
             long offset = parseBitOffset(options.value(), type);
             if (isSet || isIncrement) {
-                isChanged |= write(call, value, type, offset, options.nextLong(), isSet, overflow);
+                isChanged |= setOrIncrementField(call, value, type, offset, options.nextLong(), isSet, overflow);
             } else {
                 call.reply().integer(readField(value, type, offset));
             }
@@ -112,16 +112,16 @@ public final class BitFieldCommands implements Family {
 
     /// Replies with an array of numbers.
     void bitfieldRo(Call call) {
-        if (checkAndMeasureWrites(call) > 0) {
+        if (validateAndMeasureWrites(call) > 0) {
             throw CommandException.error("BITFIELD_RO only supports the GET subcommand");
         }
-        get(call);
+        runReadOnlyOperations(call);
     }
 
     /// Checks all operations. Only this pass reads the limit, which CONFIG SET may lower after the first write.
     ///
     /// @return how many bits of the value the writes need; 0 if there are none
-    private long checkAndMeasureWrites(Call call) {
+    private long validateAndMeasureWrites(Call call) {
         long reach = 0;
         var options = call.optionsFrom(2);
         while (options.next()) {
@@ -145,7 +145,7 @@ public final class BitFieldCommands implements Family {
     }
 
     /// Runs a call that only reads. Its arguments have been checked.
-    private void get(Call call) {
+    private void runReadOnlyOperations(Call call) {
         var value = call.strings().get(call.at(1));
         int mark = call.reply().size();
         int count = 0;
@@ -166,7 +166,7 @@ public final class BitFieldCommands implements Family {
     /// Runs one SET or INCRBY and writes its reply.
     ///
     /// @return whether a bit has changed
-    private static boolean write(
+    private static boolean setOrIncrementField(
             Call call, Slice value, int type, long offset, long operand, boolean isSet, Overflow overflow) {
         long old = readField(value, type, offset);
         // SET does not depend on the former value.
@@ -188,7 +188,7 @@ public final class BitFieldCommands implements Family {
         if (((base ^ sum) & (operand ^ sum)) < 0) {
             return operand > 0 ? 1 : -1;
         }
-        if (sum > max(type)) {
+        if (sum > maxValueOf(type)) {
             return 1;
         }
         if (sum < minValueOf(type)) {
@@ -204,13 +204,13 @@ public final class BitFieldCommands implements Family {
             return sum;
         }
         if (overflow == Overflow.SAT) {
-            return overflowDirection > 0 ? max(type) : minValueOf(type);
+            return overflowDirection > 0 ? maxValueOf(type) : minValueOf(type);
         }
         int unused = 64 - Math.abs(type);
         return type < 0 ? sum << unused >> unused : sum << unused >>> unused;
     }
 
-    private static long max(int type) {
+    private static long maxValueOf(int type) {
         return type < 0 ? Long.MAX_VALUE >> (64 + type) : Long.MAX_VALUE >> (63 - type);
     }
 

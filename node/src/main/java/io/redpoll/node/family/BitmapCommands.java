@@ -113,7 +113,7 @@ public final class BitmapCommands implements Family {
         long size = value.length() * 8L / unit;
         call.reply()
                 .integer(Bits.countSetBits(
-                        value.address(), begin(start, size) * unit, (normalizeEnd(end, size) + 1) * unit));
+                        value.address(), normalizeStart(start, size) * unit, (normalizeEnd(end, size) + 1) * unit));
     }
 
     final Command bitpos = reads("bitpos key bit:integer [start [end " + UNIT_SYNTAX + "]]")
@@ -143,7 +143,7 @@ public final class BitmapCommands implements Family {
         }
         expectWorkForBytes(call, value.length());
         long size = value.length() * 8L / unit;
-        long from = begin(start, size);
+        long from = normalizeStart(start, size);
         long to = normalizeEnd(end, size);
         long found = Bits.indexOfFirst(value.address(), bit, from * unit, (to + 1) * unit);
         boolean isPastEnd = found < 0 && bit == 0 && !isEndGiven && from <= to;
@@ -166,7 +166,7 @@ public final class BitmapCommands implements Family {
     }
 
     /// Converts the start of a range, which counts from the end if it is negative, to a position from 0 to `size`.
-    private static long begin(long start, long size) {
+    private static long normalizeStart(long start, long size) {
         return Math.clamp(start < 0 ? start + size : start, 0, size);
     }
 

@@ -113,7 +113,7 @@ public final class BlockingListCommands implements Family {
     }
 
     private static void moveOrWait(Call call, long timeoutMs, boolean fromHead, boolean toHead) {
-        Retry move = (retried, from) -> move(retried, from, retried.at(2), fromHead, toHead);
+        Retry move = (retried, from) -> tryMoveElement(retried, from, retried.at(2), fromHead, toHead);
         if (move.tryServe(call, call.at(1))) {
             return;
         }
@@ -125,8 +125,8 @@ public final class BlockingListCommands implements Family {
         }
     }
 
-    private static boolean move(Call call, Slice from, Slice to, boolean fromHead, boolean toHead) {
-        if (!ListCommands.move(call, from, to, fromHead, toHead)) {
+    private static boolean tryMoveElement(Call call, Slice from, Slice to, boolean fromHead, boolean toHead) {
+        if (!ListCommands.tryMoveElement(call, from, to, fromHead, toHead)) {
             return false;
         }
         var record = call.journalAs(5);

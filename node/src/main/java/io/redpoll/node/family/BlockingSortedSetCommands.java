@@ -62,7 +62,7 @@ public final class BlockingSortedSetCommands implements Family {
         if (!set.openForWrite(key)) {
             return false;
         }
-        SortedSetPopCommands.expectPopWorkAndReply(call, set, 1, popsMax);
+        SortedSetPopCommands.expectPopWorkAndReplySize(call, set, 1, popsMax);
         call.reply().array(3);
         call.reply().bulk(key);
         SortedSetPopCommands.popAndReply(call, set, 1, popsMax, false);

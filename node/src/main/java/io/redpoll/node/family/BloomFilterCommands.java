@@ -89,7 +89,7 @@ public final class BloomFilterCommands implements Family {
         if (result.refusal != null) {
             throw result.refusal;
         }
-        call.reply().bool(result.newItemFlags.get(0));
+        call.reply().bool(result.wasItemAdded.get(0));
     }
 
     final Command bfMadd = writes("bf.madd key item [item ...]", GROWS)
@@ -128,7 +128,7 @@ public final class BloomFilterCommands implements Family {
     /// @param acceptedCount how many items were added or found, before the end or the `refusal`
     private record Additions(
             int acceptedCount,
-            BitSet newItemFlags,
+            BitSet wasItemAdded,
             @Nullable CommandException refusal) {}
 
     /// Adds the arguments from `firstItemIndex` on.
@@ -175,11 +175,11 @@ public final class BloomFilterCommands implements Family {
                 .filter(i -> !filter.mayContain(call.at(i)))
                 .count();
         var layout = filter.layout();
-        requireMemory(call, expectGrowth(call, layout, newItems).bitArrayBytes(), layout.bitArrayBytes());
+        requireMemory(call, expectGrowthWork(call, layout, newItems).bitArrayBytes(), layout.bitArrayBytes());
     }
 
     /// Declares the work of adding items, and returns the layout afterwards.
-    private static BloomLayout expectGrowth(Call call, BloomLayout layout, long items) {
+    private static BloomLayout expectGrowthWork(Call call, BloomLayout layout, long items) {
         // Each new sub-filter copies the layout. Only with an expansion of 1 can there be many of them.
         long added = layout.expansion() > 1
                 ? 1
@@ -213,7 +213,7 @@ public final class BloomFilterCommands implements Family {
 
     /// @param itemCount how many the command will add
     private static BloomFilter createFilter(Call call, BloomLayout layout, int itemCount) {
-        requireMemory(call, expectGrowth(call, layout, itemCount).bitArrayBytes(), 0);
+        requireMemory(call, expectGrowthWork(call, layout, itemCount).bitArrayBytes(), 0);
         var values = call.dataAccess().moduleValues();
         var filter = BloomFilter.create(values.cache(), layout);
         values.createKey(call.at(1), TYPE, filter.rootAddress());
@@ -249,7 +249,7 @@ public final class BloomFilterCommands implements Family {
         var reply = call.reply();
         reply.array(result.acceptedCount + (result.refusal == null ? 0 : 1));
         for (int i = 0; i < result.acceptedCount; i++) {
-            reply.bool(result.newItemFlags.get(i));
+            reply.bool(result.wasItemAdded.get(i));
         }
         if (result.refusal != null) {
             reply.error(result.refusal.wireBytes());
@@ -264,7 +264,7 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with false if the item was certainly not added. As in Redis, a key of another type is an empty filter.
     void bfExists(Call call) {
-        var filter = readForSearch(call);
+        var filter = openForLookup(call);
         call.reply().bool(filter != null && filter.mayContain(call.at(2)));
     }
 
@@ -276,14 +276,14 @@ public final class BloomFilterCommands implements Family {
 
     /// Replies with an array that has the reply of BF.EXISTS for each item.
     void bfMexists(Call call) {
-        var filter = readForSearch(call);
+        var filter = openForLookup(call);
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
             call.reply().bool(filter != null && filter.mayContain(call.at(i)));
         }
     }
 
-    private static @Nullable BloomFilter readForSearch(Call call) {
+    private static @Nullable BloomFilter openForLookup(Call call) {
         long root = call.dataAccess().moduleValues().readIfTypeMatches(call.at(1), TYPE);
         if (root == 0) {
             return null;

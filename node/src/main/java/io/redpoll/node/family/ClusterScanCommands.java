@@ -31,7 +31,7 @@ public final class ClusterScanCommands implements Family {
     private static final int KEYS_PER_DEL_MAX = 1000;
 
     /// The most bytes of RESP around a key, and in front of the keys of a DEL.
-    private static final int FRAMING_BYTES = 16;
+    private static final int RESP_FRAMING_BYTES_MAX = 16;
 
     /// A record is in the call, in its transaction, and in the journal.
     private static final int COPIES_PER_RECORD = 3;
@@ -41,7 +41,7 @@ public final class ClusterScanCommands implements Family {
     private static final int CURSOR_BYTES_MAX = 100;
 
     /// The greatest position that fits into a cursor with its slot.
-    private static final long POSITION_MAX = Long.MAX_VALUE / HashSlot.COUNT;
+    private static final long CURSOR_POSITION_MAX = Long.MAX_VALUE / HashSlot.COUNT;
 
     private final BooleanSupplier isClusterEnabled;
     private final IntPredicate isSlotServed;
@@ -76,7 +76,7 @@ public final class ClusterScanCommands implements Family {
     /// send the next call to the node that owns that slot. The position is valid on every node.
     void scan(Call call) {
         requireCluster();
-        if (!SlotTags.areComputed()) {
+        if (!SlotTags.areTagsComputed()) {
             call.expectWork(Long.MAX_VALUE);
         }
         int[] onlySlot = {ANY_SLOT};
@@ -118,7 +118,7 @@ public final class ClusterScanCommands implements Family {
     }
 
     private static String formatCursor(int slot, long position) {
-        return "0-{" + SlotTags.of(slot) + "}-" + position;
+        return "0-{" + SlotTags.tagForSlot(slot) + "}-" + position;
     }
 
     /// The number at the end of a cursor.
@@ -130,7 +130,7 @@ public final class ClusterScanCommands implements Family {
         }
         try {
             long position = Long.parseLong(text.substring(tagEnd + 2));
-            if (position >= 0 && position <= POSITION_MAX) {
+            if (position >= 0 && position <= CURSOR_POSITION_MAX) {
                 return position;
             }
         } catch (NumberFormatException e) {
@@ -168,7 +168,7 @@ public final class ClusterScanCommands implements Family {
         }
         var keys = call.keys();
         call.expectWork(STEPS_PER_DELETED_KEY * keys.countInSlot(slot));
-        reserveRecord(call, slot);
+        reserveJournalMemory(call, slot);
         for (long left = keys.countInSlot(slot); left > 0; left -= KEYS_PER_DEL_MAX) {
             deleteKeyBatch(call, slot);
         }
@@ -176,10 +176,12 @@ public final class ClusterScanCommands implements Family {
     }
 
     /// Makes room for the names of all keys of a slot, so that the command cannot fail half-way for lack of it.
-    private static void reserveRecord(Call call, int slot) {
+    private static void reserveJournalMemory(Call call, int slot) {
         var bytes = new long[1];
-        call.keys().visitKeysInSlot(slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += FRAMING_BYTES + key.length());
-        bytes[0] += FRAMING_BYTES * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_PER_DEL_MAX);
+        call.keys()
+                .visitKeysInSlot(
+                        slot, Integer.MAX_VALUE, (key, type) -> bytes[0] += RESP_FRAMING_BYTES_MAX + key.length());
+        bytes[0] += RESP_FRAMING_BYTES_MAX * Math.ceilDiv(call.keys().countInSlot(slot), KEYS_PER_DEL_MAX);
         call.expectBytesCopied(bytes[0]);
         call.memory().requireFitsInJournalRecord(bytes[0]);
         call.memory().reserveOffHeap(COPIES_PER_RECORD * bytes[0]);

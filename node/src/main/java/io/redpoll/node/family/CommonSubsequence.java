@@ -78,7 +78,7 @@ final class CommonSubsequence {
     /// Returns only the length, and needs memory for a single row.
     int computeLength() {
         long row = allocate(wordsPerRow * 8L);
-        fillOnes(row);
+        fillRowWithOnes(row);
         for (int i = 0; i < firstLength; i++) {
             computeNextRow(row, row, i);
         }
@@ -88,7 +88,7 @@ final class CommonSubsequence {
     /// Returns the length, and keeps all rows for [#backtrack(Matches)].
     int computeLengthKeepingRows() {
         rowsAddress = allocate((firstLength + 1L) * rowStrideBytes + 8);
-        fillOnes(rowsAddress);
+        fillRowWithOnes(rowsAddress);
         for (int i = 0; i < firstLength; i++) {
             computeNextRow(rowAddress(i), rowAddress(i + 1), i);
         }
@@ -99,7 +99,7 @@ final class CommonSubsequence {
         return rowsAddress + (long) number * rowStrideBytes;
     }
 
-    private void fillOnes(long row) {
+    private void fillRowWithOnes(long row) {
         Memory.fill(row, wordsPerRow * 8L, (byte) -1);
     }
 

@@ -223,8 +223,8 @@ public final class CompareCommands implements Family {
             if (rangeLength > 0 && rangeLength >= matchLengthMin) {
                 rangeCount++;
                 reply.array(withLengths ? 3 : 2);
-                replyRange(startInFirst);
-                replyRange(startInSecond);
+                replyStartAndEnd(startInFirst);
+                replyStartAndEnd(startInSecond);
                 if (withLengths) {
                     reply.integer(rangeLength);
                 }
@@ -232,7 +232,7 @@ public final class CompareCommands implements Family {
             rangeLength = 0;
         }
 
-        private void replyRange(int from) {
+        private void replyStartAndEnd(int from) {
             reply.array(2);
             reply.integer(from);
             reply.integer(from + rangeLength - 1);

@@ -10,7 +10,7 @@ final class DistinctDraws {
     private static final int DRAW_OVERHEAD_BYTES = 64;
 
     private static final int INITIAL_REPEAT_BUDGET = 1_000;
-    private static final int REPEATS_PER_ELEMENT = 4;
+    private static final int REPEATS_ALLOWED_PER_ELEMENT = 4;
 
     private final SetBuilder drawnElements;
     private final long wantedCount;
@@ -22,7 +22,7 @@ final class DistinctDraws {
         this.wantedCount = wantedCount;
     }
 
-    boolean shouldDraw() {
+    boolean shouldDrawAgain() {
         return !isComplete() && repeatBudgetBytes >= 0;
     }
 
@@ -30,7 +30,7 @@ final class DistinctDraws {
     boolean add(Slice element) {
         long bytes = (long) DRAW_OVERHEAD_BYTES + element.length();
         boolean isNew = drawnElements.add(element);
-        repeatBudgetBytes += isNew ? REPEATS_PER_ELEMENT * bytes : -bytes;
+        repeatBudgetBytes += isNew ? REPEATS_ALLOWED_PER_ELEMENT * bytes : -bytes;
         return isNew;
     }
 

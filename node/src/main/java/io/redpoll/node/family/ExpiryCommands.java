@@ -91,7 +91,7 @@ public final class ExpiryCommands implements Family {
                 && !(onlyLater && (!expires || at <= current))
                 && !(onlyEarlier && expires && at >= current);
         if (holds && call.keys().expireAt(key, at)) {
-            journalExpireAt(call, key, at);
+            journalExpiryOrDeletion(call, key, at);
             call.reply().integer(1);
         } else {
             call.reply().integer(0);
@@ -99,7 +99,7 @@ public final class ExpiryCommands implements Family {
     }
 
     /// Journals the expiry time that was just set, or a deletion if it has passed.
-    static void journalExpireAt(Call call, Slice key, long atMs) {
+    static void journalExpiryOrDeletion(Call call, Slice key, long atMs) {
         if (atMs <= call.nowMs()) {
             var record = call.journalAs(2);
             record.bulk(JournalKeywords.DEL);

@@ -17,7 +17,7 @@ enum ExpiryForm {
     PXAT;
 
     /// The form that the current option names, which must be one of the four.
-    static ExpiryForm of(Options options) {
+    static ExpiryForm fromCurrentOption(Options options) {
         if (options.is("EX")) {
             return EX;
         }

@@ -19,7 +19,7 @@ final class ExpiryParser {
     /// @return milliseconds since 1970
     /// @throws CommandException if it is not a positive number, or does not fit
     static long parseUnixMs(Call call, Options options) {
-        var form = ExpiryForm.of(options);
+        var form = ExpiryForm.fromCurrentOption(options);
         return positiveToUnixMs(call, options.nextLong(), form);
     }
 

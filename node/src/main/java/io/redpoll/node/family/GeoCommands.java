@@ -16,8 +16,8 @@ import io.redpoll.platform.bytes.Slice;
 /// Geographic positions: members of a sorted set whose scores are [GeoHash]es.
 public final class GeoCommands implements Family {
     private static final String BASE32_ALPHABET = "0123456789bcdefghjkmnpqrstuvwxyz";
-    private static final int HASH_LENGTH = 11;
-    private static final int HASH_BITS = 52;
+    private static final int GEOHASH_LENGTH = 11;
+    private static final int GEOHASH_BITS = 52;
     private static final int BITS_PER_CHARACTER = 5;
 
     @Override
@@ -147,9 +147,9 @@ public final class GeoCommands implements Family {
     /// Encodes a geohash as text. Only two bits are left for the last character; as in Redis, that character is always
     /// 0 (geo.c, geohashCommand).
     private static String toBase32(long bits) {
-        var letters = new StringBuilder(HASH_LENGTH);
-        for (int i = 1; i < HASH_LENGTH; i++) {
-            letters.append(BASE32_ALPHABET.charAt((int) (bits >>> (HASH_BITS - i * BITS_PER_CHARACTER)) & 31));
+        var letters = new StringBuilder(GEOHASH_LENGTH);
+        for (int i = 1; i < GEOHASH_LENGTH; i++) {
+            letters.append(BASE32_ALPHABET.charAt((int) (bits >>> (GEOHASH_BITS - i * BITS_PER_CHARACTER)) & 31));
         }
         return letters.append(BASE32_ALPHABET.charAt(0)).toString();
     }

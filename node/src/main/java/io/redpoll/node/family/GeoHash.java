@@ -15,8 +15,8 @@ final class GeoHash {
     private static final double MERCATOR_MAX_METERS = 20037726.37;
     private static final double RADIANS_PER_DEGREE = Math.PI / 180;
 
-    private static final double POLAR_LATITUDE = 66;
-    private static final double OUTER_POLAR_LATITUDE = 80;
+    private static final double POLAR_CIRCLE_LATITUDE = 66;
+    private static final double NEAR_POLE_LATITUDE = 80;
 
     private GeoHash() {}
 
@@ -102,7 +102,7 @@ final class GeoHash {
     }
 
     /// The lowest score in a cell.
-    static long firstScore(long cell, int step) {
+    static long lowestScoreInCell(long cell, int step) {
         return cell << (2 * (STEP_MAX - step));
     }
 
@@ -117,10 +117,10 @@ final class GeoHash {
             step++;
         }
         step -= 2;
-        if (Math.abs(latitude) > POLAR_LATITUDE) {
+        if (Math.abs(latitude) > POLAR_CIRCLE_LATITUDE) {
             step--;
         }
-        if (Math.abs(latitude) > OUTER_POLAR_LATITUDE) {
+        if (Math.abs(latitude) > NEAR_POLE_LATITUDE) {
             step--;
         }
         return Math.clamp(step, 1, STEP_MAX);

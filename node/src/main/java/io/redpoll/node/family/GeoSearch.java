@@ -64,10 +64,10 @@ final class GeoSearch {
         boolean onMatch(Slice member, double score, double distance);
     }
 
-    private static final int CORNERS_MIN = 3;
+    private static final int POLYGON_CORNERS_MIN = 3;
 
     /// The maximum number of corners of a polygon. It is limited because each position is compared with each corner.
-    private static final int CORNERS_MAX = 1000;
+    private static final int POLYGON_CORNERS_MAX = 1000;
     private static final int STEPS_PER_POSITION = 10;
 
     private final Call call;
@@ -82,15 +82,15 @@ final class GeoSearch {
     private double widthOrRadius;
     private double height;
     private boolean isBox;
-    private double @Nullable [] corners;
+    private double @Nullable [] polygonCorners;
     private boolean withDistance;
     private boolean withHash;
     private boolean withCoordinates;
-    private boolean hasAnyOption;
+    private boolean stopsAtCount;
     private boolean isSorted;
     private boolean isDescending;
     private long resultCountMax;
-    private @Nullable Slice destination;
+    private @Nullable Slice destinationKey;
     private boolean storesDistances;
 
     private GeoSearch(Call call, Form form) {
@@ -100,7 +100,7 @@ final class GeoSearch {
         var source = call.at(form.sourceKeyIndex);
         sourceExists = (form == Form.SEARCH_STORE || form.mayStore()) ? set.openForWrite(source) : set.open(source);
         if (form == Form.SEARCH_STORE) {
-            destination = call.at(1);
+            destinationKey = call.at(1);
         }
     }
 
@@ -194,10 +194,10 @@ final class GeoSearch {
             throw INVALID_VERTEX_COUNT;
         }
         long size = number.toLong();
-        if (size < CORNERS_MIN || size > (call.count() - index - 1) / 2) {
+        if (size < POLYGON_CORNERS_MIN || size > (call.count() - index - 1) / 2) {
             throw TOO_FEW_VERTICES;
         }
-        if (size > CORNERS_MAX && !call.cannotBeRefused()) {
+        if (size > POLYGON_CORNERS_MAX && !call.cannotBeRefused()) {
             throw TOO_MANY_VERTICES;
         }
         var places = new double[(int) (2 * size)];
@@ -206,7 +206,7 @@ final class GeoSearch {
             places[i + 1] = Score.parseAt(call, index + 2 + i);
             GeoCommands.checkPosition(places[i], places[i + 1]);
         }
-        corners = places;
+        polygonCorners = places;
         return 1 + places.length;
     }
 
@@ -229,7 +229,7 @@ final class GeoSearch {
         } else if (options.is("WITHCOORD")) {
             withCoordinates = true;
         } else if (options.is("ANY")) {
-            hasAnyOption = true;
+            stopsAtCount = true;
         } else if (options.is("ASC") || options.is("DESC")) {
             isSorted = true;
             isDescending = options.is("DESC");
@@ -261,7 +261,7 @@ final class GeoSearch {
         if (!form.mayStore() || !options.hasMore(1) || !(distances || options.is("STORE"))) {
             throw SYNTAX;
         }
-        destination = call.at(index + 1);
+        destinationKey = call.at(index + 1);
         storesDistances = distances;
         return 1;
     }
@@ -272,7 +272,7 @@ final class GeoSearch {
         if (counted > 0) {
             return counted;
         }
-        boolean isPolygon = corners != null;
+        boolean isPolygon = polygonCorners != null;
         if (options.is("STOREDIST") && form == Form.SEARCH_STORE) {
             storesDistances = true;
             return 0;
@@ -299,11 +299,11 @@ final class GeoSearch {
     }
 
     private void checkOptionCombination() {
-        if (destination != null && (withDistance || withHash || withCoordinates)) {
+        if (destinationKey != null && (withDistance || withHash || withCoordinates)) {
             throw CommandException.storeConflictsWithOptions(
                     form == Form.SEARCH_STORE ? "GEOSEARCHSTORE" : "STORE option in GEORADIUS");
         }
-        if (form.isGeosearch() && corners == null) {
+        if (form.isGeosearch() && polygonCorners == null) {
             if (!hasCenter) {
                 throw CommandException.exactlyOneOptionRequired(
                         "FROMMEMBER or FROMLONLAT", call.at(0).toString());
@@ -313,14 +313,14 @@ final class GeoSearch {
                         "BYRADIUS and BYBOX", call.at(0).toString());
             }
         }
-        if (hasAnyOption && resultCountMax == 0) {
+        if (stopsAtCount && resultCountMax == 0) {
             throw ANY_WITHOUT_COUNT;
         }
     }
 
     private GeoShape shape() {
-        if (corners != null) {
-            return GeoShape.Polygon.of(corners);
+        if (polygonCorners != null) {
+            return GeoShape.Polygon.of(polygonCorners);
         }
         return isBox
                 ? new GeoShape.Box(longitude, latitude, widthOrRadius, height, metersPerUnit)
@@ -328,21 +328,21 @@ final class GeoSearch {
     }
 
     /// Searches, then replies or stores.
-    void run(Event event) {
+    void searchAndReplyOrStore(Event event) {
         // As in Redis: COUNT returns the nearest ones in order, unless ANY is given.
-        boolean isOrdered = isSorted || (resultCountMax > 0 && !hasAnyOption);
-        if (destination != null) {
-            store(destination, resultCountMax > 0 && !hasAnyOption, event);
+        boolean isOrdered = isSorted || (resultCountMax > 0 && !stopsAtCount);
+        if (destinationKey != null) {
+            storeMatches(destinationKey, resultCountMax > 0 && !stopsAtCount, event);
         } else if (!sourceExists) {
             call.reply().array(0);
         } else if (isOrdered) {
-            replyInOrder();
+            replySortedByDistance();
         } else {
-            replyAsFound();
+            replyUnsorted();
         }
     }
 
-    private void replyAsFound() {
+    private void replyUnsorted() {
         int mark = call.reply().size();
         long[] shown = {0};
         forEachMatch((member, score, distance) -> {
@@ -352,7 +352,7 @@ final class GeoSearch {
         call.reply().insertArrayHeader(mark, (int) shown[0]);
     }
 
-    private void replyInOrder() {
+    private void replySortedByDistance() {
         var set = call.sortedSets();
         try (var found = collectSortedByDistance()) {
             long wanted = resultCountMax == 0 ? found.count() : Math.min(resultCountMax, found.count());
@@ -368,7 +368,7 @@ final class GeoSearch {
     /// distances, negative if the farthest comes first.
     private ScoredResult collectSortedByDistance() {
         var found = call.sortedSets().beginResult();
-        long[] left = {hasAnyOption ? resultCountMax : Long.MAX_VALUE};
+        long[] left = {stopsAtCount ? resultCountMax : Long.MAX_VALUE};
         try {
             forEachMatch((member, score, distance) -> {
                 found.put(member, isDescending ? -distance : distance);
@@ -398,8 +398,8 @@ final class GeoSearch {
     /// @return the number of positions checked so far; −1 to end the search
     private long forEachMatchInCell(long cell, int step, GeoShape shape, Places visitor, long checkedCount) {
         SortedSets set = call.sortedSets();
-        long end = GeoHash.firstScore(cell + 1, step);
-        set.beginIteration(set.countScoresBelow((double) GeoHash.firstScore(cell, step), false), false);
+        long end = GeoHash.lowestScoreInCell(cell + 1, step);
+        set.beginIteration(set.countScoresBelow((double) GeoHash.lowestScoreInCell(cell, step), false), false);
         while (set.next()) {
             double score = set.score();
             if (score >= end) {
@@ -438,7 +438,7 @@ final class GeoSearch {
 
     /// @param onlyNearest whether only the `resultCountMax` nearest results are stored, or with DESC the
     ///     farthest
-    private void store(Slice key, boolean onlyNearest, Event event) {
+    private void storeMatches(Slice key, boolean onlyNearest, Event event) {
         double last = Double.POSITIVE_INFINITY;
         long[] left = {resultCountMax == 0 ? Long.MAX_VALUE : resultCountMax, Long.MAX_VALUE};
         if (sourceExists && onlyNearest) {
@@ -458,7 +458,7 @@ final class GeoSearch {
             }
             result.sort();
             if (result.count() > 0) {
-                journal(key, result);
+                journalStoredResult(key, result);
             }
             call.reply().integer(result.storeAt(key, event));
         }
@@ -480,7 +480,7 @@ final class GeoSearch {
 
     /// Journals the stored result instead of the search, because another machine may compute slightly different
     /// distances.
-    private void journal(Slice key, ScoredResult found) {
+    private void journalStoredResult(Slice key, ScoredResult found) {
         var removal = call.journalAs(2);
         removal.bulk(JournalKeywords.DEL);
         removal.bulk(key);

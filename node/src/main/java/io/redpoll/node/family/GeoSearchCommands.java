@@ -38,7 +38,7 @@ public final class GeoSearchCommands implements Family {
     /// Replies with an array of members. With a WITH option, each item is an array of the member and, as requested, its
     /// distance from the center, its score and its coordinates.
     void geosearch(Call call) {
-        GeoSearch.parse(call, Form.SEARCH).run(Event.GEOSEARCHSTORE);
+        GeoSearch.parse(call, Form.SEARCH).searchAndReplyOrStore(Event.GEOSEARCHSTORE);
     }
 
     final Command geosearchstore = writes(
@@ -52,7 +52,7 @@ public final class GeoSearchCommands implements Family {
 
     /// Replies with how many members were stored; if there are none, the destination is deleted.
     void geosearchstore(Call call) {
-        GeoSearch.parse(call, Form.SEARCH_STORE).run(Event.GEOSEARCHSTORE);
+        GeoSearch.parse(call, Form.SEARCH_STORE).searchAndReplyOrStore(Event.GEOSEARCHSTORE);
     }
 
     final Command georadius = writes(
@@ -68,7 +68,7 @@ public final class GeoSearchCommands implements Family {
 
     /// Like [#geosearch(Call)]; with STORE or STOREDIST, like [#geosearchstore(Call)].
     void georadius(Call call) {
-        GeoSearch.parse(call, Form.RADIUS).run(Event.GEORADIUSSTORE);
+        GeoSearch.parse(call, Form.RADIUS).searchAndReplyOrStore(Event.GEORADIUSSTORE);
     }
 
     final Command georadiusbymember = writes(
@@ -84,7 +84,7 @@ public final class GeoSearchCommands implements Family {
 
     /// Like [#georadius(Call)].
     void georadiusbymember(Call call) {
-        GeoSearch.parse(call, Form.RADIUS_BY_MEMBER).run(Event.GEORADIUSSTORE);
+        GeoSearch.parse(call, Form.RADIUS_BY_MEMBER).searchAndReplyOrStore(Event.GEORADIUSSTORE);
     }
 
     final Command georadiusReadOnly = reads("georadius_ro key longitude:double latitude:double radius:double <"
@@ -95,7 +95,7 @@ public final class GeoSearchCommands implements Family {
 
     /// Like [#geosearch(Call)].
     void georadiusReadOnly(Call call) {
-        GeoSearch.parse(call, Form.RADIUS_READ_ONLY).run(Event.GEORADIUSSTORE);
+        GeoSearch.parse(call, Form.RADIUS_READ_ONLY).searchAndReplyOrStore(Event.GEORADIUSSTORE);
     }
 
     final Command georadiusbymemberReadOnly = reads("georadiusbymember_ro key member radius:double <" + UNIT_SYNTAX
@@ -106,6 +106,6 @@ public final class GeoSearchCommands implements Family {
 
     /// Like [#geosearch(Call)].
     void georadiusbymemberReadOnly(Call call) {
-        GeoSearch.parse(call, Form.RADIUS_BY_MEMBER_READ_ONLY).run(Event.GEORADIUSSTORE);
+        GeoSearch.parse(call, Form.RADIUS_BY_MEMBER_READ_ONLY).searchAndReplyOrStore(Event.GEORADIUSSTORE);
     }
 }

@@ -172,7 +172,7 @@ public final class HashCommands implements Family {
 
     /// Announces the size of a reply with the values of the fields, which are the arguments from `firstFieldIndex`
     /// on. Called before the command changes the hash, because a reply that is too large is refused.
-    static void expectReplyOfValues(Call call, Hashes hash, int firstFieldIndex) {
+    static void expectValuesReplySize(Call call, Hashes hash, int firstFieldIndex) {
         long bytes = 0;
         for (int i = firstFieldIndex; i < call.count(); i++) {
             var value = hash.get(call.at(i));
@@ -301,7 +301,7 @@ public final class HashCommands implements Family {
             return;
         }
         boolean withValues = call.count() > 3;
-        long count = RandomCount.of(call, 2, withValues);
+        long count = RandomCount.parseAt(call, 2, withValues);
         if (call.count() > 4 || (withValues && !call.at(3).is("WITHVALUES"))) {
             throw SYNTAX;
         }
@@ -331,7 +331,7 @@ public final class HashCommands implements Family {
             beginFieldsReply(call, (int) count, withValues);
             try (var drawn = call.setBuilder().startEmpty()) {
                 var draws = new DistinctDraws(drawn, count);
-                while (draws.shouldDraw()) {
+                while (draws.shouldDrawAgain()) {
                     hash.visitRandomField((field, value) -> {
                         if (draws.add(field)) {
                             replyWriter.visit(field, value);
@@ -345,7 +345,7 @@ public final class HashCommands implements Family {
             call.reply().truncate(mark);
             call.expectWork(hash.count());
         }
-        var chosen = RandomChoice.of(call, hash.count(), count);
+        var chosen = RandomChoice.chooseIndexes(call, hash.count(), count);
         beginFieldsReply(call, chosen.count(), withValues);
         var all = hash.elements();
         for (int i = 0; all.next(); i++) {
@@ -439,7 +439,7 @@ public final class HashCommands implements Family {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
         int first = HashExpiryCommands.parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        expectReplyOfValues(call, hash, first);
+        expectValuesReplySize(call, hash, first);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
             replyValue(call, hash, call.at(i));

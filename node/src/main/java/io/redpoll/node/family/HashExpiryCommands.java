@@ -90,7 +90,7 @@ public final class HashExpiryCommands implements Family {
         long at = toFieldExpiryMs(call, call.longAt(2), form);
         int fieldsIndex = indexAfterConditions(call);
         int first = parseFirstFieldIndex(call, fieldsIndex, CommandException.NUMFIELDS_TO_EXPIRE_NOT_POSITIVE);
-        reserveCopies(call, first, at);
+        reserveMemoryForValueCopies(call, first, at);
         var changed = new Changed(call, first);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
@@ -132,7 +132,7 @@ public final class HashExpiryCommands implements Family {
 
     /// Reserves memory for the fields from `firstFieldIndex` on: a value is copied when it gets or loses its
     /// expiry time.
-    private static void reserveCopies(Call call, int firstFieldIndex, long atMs) {
+    private static void reserveMemoryForValueCopies(Call call, int firstFieldIndex, long atMs) {
         var hash = call.hashes();
         long bytes = 0;
         for (int i = firstFieldIndex; i < call.count(); i++) {
@@ -229,7 +229,7 @@ public final class HashExpiryCommands implements Family {
         var hash = call.hashes();
         hash.openForWrite(call.at(1));
         int first = parseFirstFieldIndex(call, 2, CommandException.NUMFIELDS_NOT_POSITIVE);
-        reserveCopies(call, first, Strings.NO_EXPIRY);
+        reserveMemoryForValueCopies(call, first, Strings.NO_EXPIRY);
         call.reply().array(call.count() - first);
         for (int i = first; i < call.count(); i++) {
             long current = hash.expiresAt(call.at(i));
@@ -258,9 +258,9 @@ public final class HashExpiryCommands implements Family {
         if (expires) {
             call.requireMemory(0);
         }
-        HashCommands.expectReplyOfValues(call, hash, first);
+        HashCommands.expectValuesReplySize(call, hash, first);
         if (expires || persists) {
-            reserveCopies(call, first, at);
+            reserveMemoryForValueCopies(call, first, at);
         }
         var changed = new Changed(call, first);
         call.reply().array(call.count() - first);
@@ -325,7 +325,7 @@ public final class HashExpiryCommands implements Family {
 
     /// The time given by the current option (EX, PX, EXAT, PXAT) and the argument after it.
     static long parseExpiryMs(Call call, Options options) {
-        var form = ExpiryForm.of(options);
+        var form = ExpiryForm.fromCurrentOption(options);
         if (!options.hasMore(1)) {
             throw CommandException.MISSING_EXPIRE;
         }

@@ -11,10 +11,10 @@ import io.redpoll.node.store.Strings;
 /// The arguments of HSETEX: fields and their values, when they expire, and the condition.
 final class HsetexArguments {
     private final Call call;
-    private boolean onlyNewKey;
-    private boolean onlyExistingKey;
-    private boolean onlyNewFields;
-    private boolean onlyExistingFields;
+    private boolean requiresMissingKey;
+    private boolean requiresExistingKey;
+    private boolean requiresMissingFields;
+    private boolean requiresExistingFields;
     private boolean keepsExpiry;
     private long expiresAtMs = Strings.NO_EXPIRY;
     private final int firstFieldIndex;
@@ -25,17 +25,17 @@ final class HsetexArguments {
         var options = call.optionsFrom(2);
         while (options.next() && !options.is("FIELDS")) {
             if (options.is("NX") || options.is("XX")) {
-                if (onlyNewKey || onlyExistingKey) {
+                if (requiresMissingKey || requiresExistingKey) {
                     throw CommandException.SYNTAX;
                 }
-                onlyNewKey = options.is("NX");
-                onlyExistingKey = !onlyNewKey;
+                requiresMissingKey = options.is("NX");
+                requiresExistingKey = !requiresMissingKey;
             } else if (options.is("FNX") || options.is("FXX")) {
-                if (onlyNewFields || onlyExistingFields) {
+                if (requiresMissingFields || requiresExistingFields) {
                     throw CommandException.FXX_FNX_CONFLICT;
                 }
-                onlyNewFields = options.is("FNX");
-                onlyExistingFields = !onlyNewFields;
+                requiresMissingFields = options.is("FNX");
+                requiresExistingFields = !requiresMissingFields;
             } else if (options.is("KEEPTTL") || ExpiryParser.isExpiryOption(options)) {
                 if (keepsExpiry || hasExpiry()) {
                     throw CommandException.FIELD_EXPIRY_OPTIONS_CONFLICT;
@@ -70,11 +70,11 @@ final class HsetexArguments {
 
     /// Whether the condition holds for the opened hash.
     boolean conditionHolds(Hashes hash, boolean keyExists) {
-        if ((onlyNewKey && keyExists) || (onlyExistingKey && !keyExists)) {
+        if ((requiresMissingKey && keyExists) || (requiresExistingKey && !keyExists)) {
             return false;
         }
-        for (int i = firstFieldIndex; (onlyNewFields || onlyExistingFields) && i < call.count(); i += 2) {
-            if (hash.has(call.at(i)) != onlyExistingFields) {
+        for (int i = firstFieldIndex; (requiresMissingFields || requiresExistingFields) && i < call.count(); i += 2) {
+            if (hash.has(call.at(i)) != requiresExistingFields) {
                 return false;
             }
         }

@@ -36,16 +36,16 @@ public final class HyperLogLogCommands implements Family {
     /// Replies with 1 if the estimate may have changed or the key is new, else 0.
     void pfadd(Call call) {
         var sketches = call.hyperLogLogs();
-        openSketch(call);
+        openHyperLogLog(call);
         call.expectWork(sketches.estimateRegisterUpdateWork(call.count() - 2));
         for (int i = 2; i < call.count(); i++) {
             sketches.add(call.at(i));
         }
         call.reply().integer(sketches.finishAdding(call.at(1)) ? 1 : 0);
-        journal(call);
+        journalAsSetIfNeeded(call);
     }
 
-    private static void openSketch(Call call) {
+    private static void openHyperLogLog(Call call) {
         call.hyperLogLogs().openForAdding(call.at(1));
         if (call.isFromJournal()) {
             call.hyperLogLogs().useReplaySparseLimit();
@@ -53,7 +53,7 @@ public final class HyperLogLogCommands implements Family {
     }
 
     /// Journals the result as SET if `hll-sparse-max-bytes` has changed it, because string commands can read it.
-    private static void journal(Call call) {
+    private static void journalAsSetIfNeeded(Call call) {
         var value = call.hyperLogLogs().valueIfReplayWouldDiffer();
         if (value != null) {
             StringCommands.journalKeepingExpiry(call, call.at(1), value);
@@ -98,10 +98,10 @@ public final class HyperLogLogCommands implements Family {
         for (int i = 1; i < call.count(); i++) {
             sketches.addToUnion(call.at(i), true);
         }
-        openSketch(call);
+        openHyperLogLog(call);
         call.expectWork(sketches.estimateMergeWork());
         sketches.mergeUnionInto(call.at(1));
-        journal(call);
+        journalAsSetIfNeeded(call);
         call.reply().ok();
     }
 

@@ -14,10 +14,11 @@ import java.util.PriorityQueue;
 /// Pending entries that were delivered long ago, for XREADGROUP with CLAIM.
 final class IdleEntries {
     /// The approximate heap memory of an entry.
-    private static final int ENTRY_BYTES = 72;
+    private static final int HEAP_BYTES_PER_ENTRY = 72;
 
     /// The most entries that one call claims from a group. It limits the heap that the call needs.
-    static final int ENTRIES_MAX = (int) Math.min(100_000, HeapBudget.COMMANDS.bytesMax() / 16 / ENTRY_BYTES);
+    static final int CLAIMED_ENTRIES_MAX =
+            (int) Math.min(100_000, HeapBudget.COMMANDS.bytesMax() / 16 / HEAP_BYTES_PER_ENTRY);
 
     /// A pending entry before it is claimed.
     ///
@@ -32,17 +33,17 @@ final class IdleEntries {
     private static final long RECHECK_IF_NONE_PENDING_MS = 1000;
 
     private final PriorityQueue<Idle> foundEntries = new PriorityQueue<>(OLDEST_FIRST.reversed());
-    private final long untilNextIdleMs;
+    private final long timeUntilNextIdleMs;
 
     /// Finds the pending entries that were delivered at least `minIdleMs` ago, and still exist.
     ///
     /// @param entriesMax the maximum number of entries; 0 for no limit
     IdleEntries(Streams stream, StreamGroup group, long minIdleMs, long entriesMax) {
-        int limit = (int) (entriesMax == 0 ? ENTRIES_MAX : Math.min(entriesMax, ENTRIES_MAX));
+        int limit = (int) (entriesMax == 0 ? CLAIMED_ENTRIES_MAX : Math.min(entriesMax, CLAIMED_ENTRIES_MAX));
         long nowMs = stream.nowMs();
         boolean isAny = hasIdleEntry(stream, group, minIdleMs);
         long fromMs = group.earliestDeliveryMs();
-        untilNextIdleMs =
+        timeUntilNextIdleMs =
                 fromMs == Long.MAX_VALUE ? Math.max(minIdleMs, RECHECK_IF_NONE_PENDING_MS) : fromMs + minIdleMs - nowMs;
         if (!isAny) {
             return;
@@ -103,7 +104,7 @@ final class IdleEntries {
     }
 
     /// If no idle entry was found: the milliseconds until there can be one.
-    long untilNextIdleMs() {
-        return untilNextIdleMs;
+    long timeUntilNextIdleMs() {
+        return timeUntilNextIdleMs;
     }
 }

@@ -40,7 +40,7 @@ public final class ListCommands implements Family {
 
     /// Replies with the new length.
     void lpush(Call call) {
-        push(call, true);
+        openAndPush(call, true);
     }
 
     final Command rpush = writes("rpush key element [element ...]", GROWS, FAST)
@@ -51,15 +51,15 @@ public final class ListCommands implements Family {
 
     /// Like [#lpush(Call)].
     void rpush(Call call) {
-        push(call, false);
+        openAndPush(call, false);
     }
 
-    private static void push(Call call, boolean atHead) {
+    private static void openAndPush(Call call, boolean atHead) {
         call.lists().openForWrite(call.at(1));
-        pushAll(call, atHead);
+        pushToOpenedList(call, atHead);
     }
 
-    private static void pushAll(Call call, boolean atHead) {
+    private static void pushToOpenedList(Call call, boolean atHead) {
         var list = call.lists();
         for (int i = 2; i < call.count(); i++) {
             list.push(atHead, call.at(i));
@@ -92,7 +92,7 @@ public final class ListCommands implements Family {
 
     private static void pushIfListExists(Call call, boolean atHead) {
         if (call.lists().openForWrite(call.at(1))) {
-            pushAll(call, atHead);
+            pushToOpenedList(call, atHead);
         } else {
             call.reply().integer(0);
         }
@@ -427,7 +427,7 @@ public final class ListCommands implements Family {
     void lmove(Call call) {
         boolean fromHead = parseIsLeft(call.at(3));
         boolean toHead = parseIsLeft(call.at(4));
-        if (!move(call, call.at(1), call.at(2), fromHead, toHead)) {
+        if (!tryMoveElement(call, call.at(1), call.at(2), fromHead, toHead)) {
             call.reply().nil();
         }
     }
@@ -440,7 +440,7 @@ public final class ListCommands implements Family {
 
     /// Like LMOVE with RIGHT and LEFT.
     void rpoplpush(Call call) {
-        if (!move(call, call.at(1), call.at(2), false, true)) {
+        if (!tryMoveElement(call, call.at(1), call.at(2), false, true)) {
             call.reply().nil();
         }
     }
@@ -456,7 +456,7 @@ public final class ListCommands implements Family {
     }
 
     /// Moves an element and replies with it; returns false, without a reply, if there is none.
-    static boolean move(Call call, Slice from, Slice to, boolean fromHead, boolean toHead) {
+    static boolean tryMoveElement(Call call, Slice from, Slice to, boolean fromHead, boolean toHead) {
         var list = call.lists();
         if (!list.openForWrite(from)) {
             return false;

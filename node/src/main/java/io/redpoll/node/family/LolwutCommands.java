@@ -11,12 +11,12 @@ import java.util.SplittableRandom;
 
 /// LOLWUT: a picture, because Redis has one.
 public final class LolwutCommands implements Family {
-    private static final int DEFAULT_WIRES = 3;
-    private static final int DEFAULT_COLUMNS = 60;
+    private static final int DEFAULT_BIRD_ROWS = 3;
+    private static final int DEFAULT_PICTURE_COLUMNS = 60;
     private static final int DIMENSION_MAX = 200;
 
     /// A redpoll looks left or right, or has its head under a wing.
-    private static final String[][] BIRDS = {
+    private static final String[][] BIRD_DRAWINGS = {
         {" __   ", "<o )_ ", " \\_/=>"},
         {"   __ ", " _( o>", "<=\\_/ "},
         {"  __  ", " (__)_", "  \\_/=>"},
@@ -49,8 +49,8 @@ public final class LolwutCommands implements Family {
             seed = call.count() > 2 ? call.longAt(2) : seed;
             at = 3;
         }
-        int columns = call.count() > at ? clampDimension(call.longAt(at)) : DEFAULT_COLUMNS;
-        int wires = call.count() > at + 1 ? clampDimension(call.longAt(at + 1)) : DEFAULT_WIRES;
+        int columns = call.count() > at ? clampDimension(call.longAt(at)) : DEFAULT_PICTURE_COLUMNS;
+        int wires = call.count() > at + 1 ? clampDimension(call.longAt(at + 1)) : DEFAULT_BIRD_ROWS;
         call.reply()
                 .verbatim("txt", drawPicture(new SplittableRandom(seed), columns, wires) + "\n" + versionLine + "\n");
     }
@@ -64,7 +64,7 @@ public final class LolwutCommands implements Family {
         for (int wire = 0; wire < wires; wire++) {
             var lines = new StringBuilder[] {new StringBuilder(), new StringBuilder(), new StringBuilder()};
             while (lines[0].length() < columns) {
-                var bird = BIRDS[random.nextInt(BIRDS.length)];
+                var bird = BIRD_DRAWINGS[random.nextInt(BIRD_DRAWINGS.length)];
                 int gap = random.nextInt(1, 9);
                 for (int i = 0; i < lines.length; i++) {
                     lines[i].append(" ".repeat(gap)).append(bird[i]);

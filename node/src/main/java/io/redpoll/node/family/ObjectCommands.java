@@ -55,7 +55,7 @@ public final class ObjectCommands implements Family {
 
     /// Replies with 1, because values are never shared here; nil if there is no key.
     void objectRefcount(Call call) {
-        replyUnlessMissing(call, call.keys().encodingName(call.at(2)) == null ? -1 : 1);
+        replyIntegerOrNil(call, call.keys().encodingName(call.at(2)) == null ? -1 : 1);
     }
 
     final Command objectIdletime = reads("object|idletime key")
@@ -71,7 +71,7 @@ public final class ObjectCommands implements Family {
         if (seconds >= 0 && isLfuPolicy.getAsBoolean()) {
             throw CommandException.LFU_POLICY_SELECTED;
         }
-        replyUnlessMissing(call, seconds);
+        replyIntegerOrNil(call, seconds);
     }
 
     final Command objectFreq = reads("object|freq key")
@@ -87,10 +87,10 @@ public final class ObjectCommands implements Family {
         if (uses >= 0 && !isLfuPolicy.getAsBoolean()) {
             throw CommandException.LFU_POLICY_NOT_SELECTED;
         }
-        replyUnlessMissing(call, uses);
+        replyIntegerOrNil(call, uses);
     }
 
-    private static void replyUnlessMissing(Call call, long value) {
+    private static void replyIntegerOrNil(Call call, long value) {
         if (value < 0) {
             call.reply().nil();
         } else {

@@ -15,7 +15,7 @@ final class RandomChoice {
     }
 
     /// Chooses `wantedCount` of the indexes from 0 to `totalCount` − 1, or all of them if more are wanted.
-    static RandomChoice of(Call call, int totalCount, long wantedCount) {
+    static RandomChoice chooseIndexes(Call call, int totalCount, long wantedCount) {
         call.memory().reserveHeap(totalCount / Byte.SIZE);
         var choice = new RandomChoice(totalCount, (int) Math.min(totalCount, wantedCount));
         var random = ThreadLocalRandom.current();

@@ -12,7 +12,7 @@ final class RandomCount {
     private static final int STEPS_PER_DRAW = 2;
 
     /// If more than one in this many elements is wanted, iterating over all elements is faster than drawing them.
-    private static final int ELEMENTS_PER_DRAW_MIN = 16;
+    private static final int TOTAL_TO_WANTED_RATIO_MIN = 16;
 
     private RandomCount() {}
 
@@ -20,7 +20,7 @@ final class RandomCount {
     ///
     /// @param inPairs whether each element comes with its value or score
     /// @throws CommandException if Redis refuses the count (object.c, getRangeLongFromObjectOrReply)
-    static long of(Call call, int index, boolean inPairs) {
+    static long parseAt(Call call, int index, boolean inPairs) {
         long count = call.longAt(index);
         if (count == Long.MIN_VALUE) {
             throw CommandException.COUNT_OUT_OF_RANGE;
@@ -34,7 +34,7 @@ final class RandomCount {
     /// Whether `count` different elements of a key should be drawn one by one, instead of iterating over
     /// `totalCount` of them.
     static boolean shouldDrawOneByOne(Call call, long count, int totalCount) {
-        boolean shouldDrawOneByOne = count <= totalCount / ELEMENTS_PER_DRAW_MIN;
+        boolean shouldDrawOneByOne = count <= totalCount / TOTAL_TO_WANTED_RATIO_MIN;
         call.expectWork(shouldDrawOneByOne ? count * STEPS_PER_DRAW : totalCount);
         return shouldDrawOneByOne;
     }

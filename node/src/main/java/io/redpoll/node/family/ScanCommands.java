@@ -95,7 +95,7 @@ public final class ScanCommands implements Family {
         private final @Nullable NamePattern pattern;
         private final int wantedType;
         private final Consumer<Slice> matchConsumer;
-        private long bytesSeen;
+        private long scannedBytes;
         private int matchCount;
 
         Filter(Call call, @Nullable NamePattern pattern, int wantedType, Consumer<Slice> matchConsumer) {
@@ -112,8 +112,8 @@ public final class ScanCommands implements Family {
 
         @Override
         public void visit(Slice key, int type) {
-            bytesSeen += key.length();
-            call.expectBytesCopied(bytesSeen);
+            scannedBytes += key.length();
+            call.expectBytesCopied(scannedBytes);
             if ((wantedType == ANY_TYPE || wantedType == type) && (pattern == null || pattern.matches(key))) {
                 matchConsumer.accept(key);
                 matchCount++;

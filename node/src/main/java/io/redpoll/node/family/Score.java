@@ -25,7 +25,7 @@ final class Score {
 
     /// Begins a reply of members, each with its score if requested: one flat array in RESP2, an array of pairs in
     /// RESP3.
-    static void begin(Call call, long memberCount, boolean withScores) {
+    static void beginMembersReply(Call call, long memberCount, boolean withScores) {
         call.reply().array((int) (withScores && call.reply().protocol() == 2 ? 2 * memberCount : memberCount));
     }
 

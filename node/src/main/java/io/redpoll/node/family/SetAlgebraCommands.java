@@ -59,7 +59,7 @@ public final class SetAlgebraCommands implements Family {
     void sinterstore(Call call) {
         try (var result = call.setBuilder().startEmpty()) {
             intersect(call, 2, call.count() - 2, result::addAndContinue);
-            store(call, result, Event.SINTERSTORE);
+            storeResult(call, result, Event.SINTERSTORE);
         }
     }
 
@@ -123,7 +123,7 @@ public final class SetAlgebraCommands implements Family {
     void sunionstore(Call call) {
         try (var result = call.setBuilder().startEmpty()) {
             unite(call, 2, result);
-            store(call, result, Event.SUNIONSTORE);
+            storeResult(call, result, Event.SUNIONSTORE);
         }
     }
 
@@ -155,11 +155,11 @@ public final class SetAlgebraCommands implements Family {
     void sdiffstore(Call call) {
         try (var result = call.setBuilder().startEmpty()) {
             subtract(call, 2, result::addAndContinue);
-            store(call, result, Event.SDIFFSTORE);
+            storeResult(call, result, Event.SDIFFSTORE);
         }
     }
 
-    private static void store(Call call, SetBuilder result, Event event) {
+    private static void storeResult(Call call, SetBuilder result, Event event) {
         int count = result.count();
         result.storeAt(call.at(1), event);
         call.reply().integer(count);

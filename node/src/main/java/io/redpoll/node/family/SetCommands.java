@@ -197,7 +197,7 @@ public final class SetCommands implements Family {
             throw SYNTAX;
         }
         if (call.count() == 3) {
-            popSeveral(call, call.at(1), parseCount(call.at(2)));
+            popAndReplyMembers(call, call.at(1), parseCount(call.at(2)));
             return;
         }
         var set = call.sets();
@@ -222,7 +222,7 @@ public final class SetCommands implements Family {
         return argument.toLong();
     }
 
-    private static void popSeveral(Call call, Slice key, long count) {
+    private static void popAndReplyMembers(Call call, Slice key, long count) {
         var set = call.sets();
         if (!set.openForWrite(key) || count == 0) {
             call.reply().set(0);
@@ -256,7 +256,7 @@ public final class SetCommands implements Family {
     private static void chooseRandomMembers(Call call, Sets set, int wanted, SetBuilder chosen) {
         if (wanted <= set.count() / 2) {
             var draws = new DistinctDraws(chosen, wanted);
-            while (draws.shouldDraw()) {
+            while (draws.shouldDrawAgain()) {
                 draws.add(set.randomMember());
             }
             if (draws.isComplete()) {
@@ -265,7 +265,7 @@ public final class SetCommands implements Family {
             chosen.clear();
             call.expectWork(set.count());
         }
-        var choice = RandomChoice.of(call, set.count(), wanted);
+        var choice = RandomChoice.chooseIndexes(call, set.count(), wanted);
         var all = set.elements();
         for (int i = 0; all.next(); i++) {
             if (choice.isChosen(i)) {
@@ -308,7 +308,7 @@ public final class SetCommands implements Family {
             }
             return;
         }
-        long count = RandomCount.of(call, 2, false);
+        long count = RandomCount.parseAt(call, 2, false);
         if (!set.open(call.at(1)) || count == 0) {
             call.reply().array(0);
         } else if (count < 0) {
@@ -328,7 +328,7 @@ public final class SetCommands implements Family {
             call.reply().array((int) count);
             try (var drawn = call.setBuilder().startEmpty()) {
                 var draws = new DistinctDraws(drawn, count);
-                while (draws.shouldDraw()) {
+                while (draws.shouldDrawAgain()) {
                     var member = set.randomMember();
                     if (draws.add(member)) {
                         call.reply().bulk(member);
@@ -341,7 +341,7 @@ public final class SetCommands implements Family {
             call.reply().truncate(mark);
             call.expectWork(set.count());
         }
-        var chosen = RandomChoice.of(call, set.count(), count);
+        var chosen = RandomChoice.chooseIndexes(call, set.count(), count);
         call.reply().array(chosen.count());
         var all = set.elements();
         for (int i = 0; all.next(); i++) {

@@ -11,12 +11,12 @@ final class SlotTags {
 
     private SlotTags() {}
 
-    /// Whether [#of(int)] returns at once. The first call takes a few tens of milliseconds.
-    static boolean areComputed() {
+    /// Whether [#tagForSlot(int)] returns at once. The first call takes a few tens of milliseconds.
+    static boolean areTagsComputed() {
         return tagBySlot.length > 0;
     }
 
-    static int of(int slot) {
+    static int tagForSlot(int slot) {
         var known = tagBySlot;
         if (known.length == 0) {
             known = computeTags();

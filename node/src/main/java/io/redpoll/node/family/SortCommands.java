@@ -79,7 +79,7 @@ public final class SortCommands implements Family {
         }
 
         /// Whether the elements keep the order in which they are stored.
-        boolean keepsOrder() {
+        boolean keepsStoredOrder() {
             return byPattern != null && !byPattern.hasStar();
         }
     }
@@ -105,7 +105,7 @@ public final class SortCommands implements Family {
             if (wanted.destinationKey == null) {
                 replyResult(call, wanted, rows);
             } else {
-                store(call, wanted, rows, wanted.destinationKey);
+                storeResult(call, wanted, rows, wanted.destinationKey);
             }
         }
     }
@@ -188,7 +188,7 @@ public final class SortCommands implements Family {
 
     private void requireSameSlot(Call call, SortPattern pattern, String option) {
         if (isClusterEnabled.getAsBoolean()
-                && !pattern.namesOnlyKeysInSlot(call.at(1).slot())) {
+                && !pattern.alwaysHashesToSlot(call.at(1).slot())) {
             throw CommandException.error(
                     option + " option of SORT denied in Cluster mode when keys formed by the pattern"
                             + " may be in different slots.");
@@ -212,10 +212,10 @@ public final class SortCommands implements Family {
         }
         // As in Redis, a set is sorted anyway if the result is stored or goes to a script: a set has no order to keep,
         // and such results must be the same on all nodes (sort.c).
-        boolean mustSort = wanted.keepsOrder()
+        boolean mustSort = wanted.keepsStoredOrder()
                 && type == Type.SET
                 && (wanted.destinationKey != null || call.session().isScriptSession());
-        boolean keeps = wanted.keepsOrder() && !mustSort;
+        boolean keeps = wanted.keepsStoredOrder() && !mustSort;
         var rows = new SortRows(wanted.isAlpha || mustSort, wanted.isDescending, call.memory()::requireRoomForBuffer);
         boolean done = false;
         try {
@@ -311,7 +311,7 @@ public final class SortCommands implements Family {
 
     /// Stores the result as a list. The values are copied before the target key is replaced, because they may come from
     /// that key.
-    private static void store(Call call, SortOptions wanted, SortRows rows, Slice target) {
+    private static void storeResult(Call call, SortOptions wanted, SortRows rows, Slice target) {
         try (var values = new SortRows(true, false, call.memory()::requireRoomForBuffer)) {
             var none = new Slice();
             forEachResultValue(call, wanted, rows, value -> {
@@ -319,7 +319,7 @@ public final class SortCommands implements Family {
                 call.expectBytesCopied(values.elementBytes());
             });
             call.reply().integer(values.count());
-            journal(call, values, target);
+            journalStoredResult(call, values, target);
             call.memory().reserveOffHeap(values.elementBytes()); // for the list
             if (values.count() == 0) {
                 call.keys().delete(target);
@@ -337,7 +337,7 @@ public final class SortCommands implements Family {
 
     /// Journals the result as DEL and RPUSH. Called before anything is changed, because the values may be too long for
     /// a record.
-    private static void journal(Call call, SortRows values, Slice target) {
+    private static void journalStoredResult(Call call, SortRows values, Slice target) {
         call.journalAs(2).bulk(JournalKeywords.DEL);
         call.journalRecord().bulk(target);
         var journalled = new JournalledElements(call, JournalKeywords.RPUSH, target, values.count(), 1);

@@ -12,7 +12,7 @@ final class SortPattern {
     private final byte[] pattern;
     private final int slot;
     private final int starIndex;
-    private final int arrowIndex;
+    private final int fieldArrowIndex;
     private final Slice keyName = new Slice();
     private final Slice field = new Slice();
 
@@ -22,9 +22,9 @@ final class SortPattern {
         slot = text.slot();
         int found = indexOf((byte) '*', 0);
         starIndex = found;
-        arrowIndex = found < 0 ? -1 : findArrow(found + 1);
-        if (arrowIndex >= 0) {
-            field.point(text.address() + arrowIndex + 2, text.length() - arrowIndex - 2);
+        fieldArrowIndex = found < 0 ? -1 : findFieldArrow(found + 1);
+        if (fieldArrowIndex >= 0) {
+            field.point(text.address() + fieldArrowIndex + 2, text.length() - fieldArrowIndex - 2);
         }
     }
 
@@ -38,7 +38,7 @@ final class SortPattern {
     }
 
     /// The position of `->` if a field follows it; otherwise −1.
-    private int findArrow(int from) {
+    private int findFieldArrow(int from) {
         for (int i = from; i + 2 < pattern.length; i++) {
             if (pattern[i] == '-' && pattern[i + 1] == '>') {
                 return i;
@@ -52,7 +52,7 @@ final class SortPattern {
     }
 
     /// Whether all keys that the pattern can name are in a slot, because their hash tag does not depend on the element.
-    boolean namesOnlyKeysInSlot(int wantedSlot) {
+    boolean alwaysHashesToSlot(int wantedSlot) {
         int open = indexOf((byte) '{', 0);
         int close = indexOf((byte) '}', open + 1);
         boolean hasTag = open >= 0 && open + 1 < close && close < starIndex;
@@ -70,19 +70,19 @@ final class SortPattern {
         if (starIndex < 0) {
             return null;
         }
-        int end = arrowIndex < 0 ? pattern.length : arrowIndex;
+        int end = fieldArrowIndex < 0 ? pattern.length : fieldArrowIndex;
         long length = end - 1L + element.length();
         if (length > Slice.VALUE_BYTES_MAX) {
             return null; // no key is that long
         }
-        keyName.point(rows.scratch(length), (int) length);
+        keyName.point(rows.ensureScratchMemory(length), (int) length);
         Memory.copy(pattern, 0, keyName.address(), starIndex);
         Memory.copy(element.address(), keyName.address() + starIndex, element.length());
         Memory.copy(pattern, starIndex + 1, keyName.address() + starIndex + element.length(), end - starIndex - 1);
         call.dataAccess()
                 .setReadsRemoveExpiredKeys(
                         call.dataAccess().mayReadChangeData()); // SORT is a write, but only reads these keys
-        return arrowIndex < 0 ? readString(call, keyName) : readHashField(call, keyName, field);
+        return fieldArrowIndex < 0 ? readString(call, keyName) : readHashField(call, keyName, field);
     }
 
     private static @Nullable Slice readString(Call call, Slice key) {

@@ -13,10 +13,10 @@ import org.jspecify.annotations.Nullable;
 final class SortRows implements AutoCloseable {
     private static final int CHUNK_BYTES_MIN = 1 << 12;
     private static final int CHUNK_BYTES_MAX = 1 << 20;
-    private static final int ROWS_MIN = 64;
+    private static final int ROW_CAPACITY_MIN = 64;
 
     /// Shorter runs are sorted by insertion, and then merged.
-    private static final int INSERTION_RUN_ROWS = 8;
+    private static final int INSERTION_SORT_ROWS_MAX = 8;
 
     // The layout of a row: the score, or the first bytes of the text; the addresses of element and text; their lengths.
     private static final int SORT_KEY_OFFSET = 0;
@@ -29,7 +29,7 @@ final class SortRows implements AutoCloseable {
     /// Called before each allocation once their sum is large; throws an exception to refuse it.
     @FunctionalInterface
     interface MemoryCheck {
-        void require(long bytes, long totalBytes);
+        void requireRoom(long bytes, long totalBytes);
     }
 
     private final Arena arena = Arena.ofConfined();
@@ -43,8 +43,8 @@ final class SortRows implements AutoCloseable {
     private int rowCapacity;
     private int count;
     private int chunkBytes = CHUNK_BYTES_MIN;
-    private long freeAddress;
-    private long freeBytes;
+    private long chunkFreeAddress;
+    private long chunkFreeBytes;
     private long scratchAddress;
     private long scratchBytes;
 
@@ -72,7 +72,7 @@ final class SortRows implements AutoCloseable {
     }
 
     /// The address of temporary memory, valid until the next call.
-    long scratch(long bytes) {
+    long ensureScratchMemory(long bytes) {
         if (bytes > scratchBytes) {
             scratchBytes = Math.max(bytes, 2 * scratchBytes);
             scratchAddress = allocate(scratchBytes);
@@ -88,11 +88,11 @@ final class SortRows implements AutoCloseable {
     /// score 0.
     void add(Slice element) {
         if (count == rowCapacity) {
-            grow();
+            growRowCapacity();
         }
         long row = rowAddress(count++);
         elementBytes += element.length();
-        Memory.putLong(row + ELEMENT_ADDRESS_OFFSET, copy(element));
+        Memory.putLong(row + ELEMENT_ADDRESS_OFFSET, copyIntoChunk(element));
         Memory.putInt(row + ELEMENT_LENGTH_OFFSET, element.length());
         if (sortsByText) {
             writeTextSortKey(row, Memory.getLong(row + ELEMENT_ADDRESS_OFFSET), element.length());
@@ -101,8 +101,8 @@ final class SortRows implements AutoCloseable {
         }
     }
 
-    private void grow() {
-        int larger = Math.max(ROWS_MIN, Math.multiplyExact(rowCapacity, 2));
+    private void growRowCapacity() {
+        int larger = Math.max(ROW_CAPACITY_MIN, Math.multiplyExact(rowCapacity, 2));
         long grown = allocate((long) larger * ROW_BYTES);
         Memory.copy(rowsAddress, grown, (long) count * ROW_BYTES);
         rowsAddress = grown;
@@ -112,22 +112,22 @@ final class SortRows implements AutoCloseable {
     private long allocate(long bytes) {
         allocatedBytes += bytes;
         if (allocatedBytes >= CHUNK_BYTES_MAX) {
-            memoryCheck.require(bytes, allocatedBytes);
+            memoryCheck.requireRoom(bytes, allocatedBytes);
         }
         return SwappablePages.allocate(bytes, arena);
     }
 
-    private long copy(Slice bytes) {
+    private long copyIntoChunk(Slice bytes) {
         int length = bytes.length();
-        if (length > freeBytes || freeAddress == 0) {
-            freeBytes = Math.max(chunkBytes, length);
-            freeAddress = allocate(freeBytes);
+        if (length > chunkFreeBytes || chunkFreeAddress == 0) {
+            chunkFreeBytes = Math.max(chunkBytes, length);
+            chunkFreeAddress = allocate(chunkFreeBytes);
             chunkBytes = Math.min(CHUNK_BYTES_MAX, chunkBytes * 2);
         }
-        long copy = freeAddress;
+        long copy = chunkFreeAddress;
         Memory.copy(bytes.address(), copy, length);
-        freeAddress += length;
-        freeBytes -= length;
+        chunkFreeAddress += length;
+        chunkFreeBytes -= length;
         return copy;
     }
 
@@ -141,7 +141,7 @@ final class SortRows implements AutoCloseable {
         if (text == null) {
             writeTextSortKey(rowAddress(index), 0, 0);
         } else {
-            writeTextSortKey(rowAddress(index), copy(text), text.length());
+            writeTextSortKey(rowAddress(index), copyIntoChunk(text), text.length());
         }
     }
 
@@ -157,14 +157,14 @@ final class SortRows implements AutoCloseable {
 
     /// Sorts the rows. The sort is stable.
     void sort() {
-        for (int from = 0; from < count; from += INSERTION_RUN_ROWS) {
-            sortRun(from, Math.min(count, from + INSERTION_RUN_ROWS));
+        for (int from = 0; from < count; from += INSERTION_SORT_ROWS_MAX) {
+            insertionSort(from, Math.min(count, from + INSERTION_SORT_ROWS_MAX));
         }
-        if (count <= INSERTION_RUN_ROWS) {
+        if (count <= INSERTION_SORT_ROWS_MAX) {
             return;
         }
         long other = allocate((long) count * ROW_BYTES);
-        for (long width = INSERTION_RUN_ROWS; width < count; width *= 2) {
+        for (long width = INSERTION_SORT_ROWS_MAX; width < count; width *= 2) {
             for (long from = 0; from < count; from += 2 * width) {
                 mergeRuns(from, Math.min(count, from + width), Math.min(count, from + 2 * width), other);
             }
@@ -174,12 +174,12 @@ final class SortRows implements AutoCloseable {
         }
     }
 
-    private void sortRun(int from, int to) {
+    private void insertionSort(int from, int to) {
         long spare = spareRowAddress();
         for (int i = from + 1; i < to; i++) {
             Memory.copy(rowAddress(i), spare, ROW_BYTES);
             int at = i;
-            while (at > from && compare(rowAddress(at - 1), spare) > 0) {
+            while (at > from && compareRows(rowAddress(at - 1), spare) > 0) {
                 Memory.copy(rowAddress(at - 1), rowAddress(at), ROW_BYTES);
                 at--;
             }
@@ -190,7 +190,7 @@ final class SortRows implements AutoCloseable {
     /// The address of free space for one row, after the last row.
     private long spareRowAddress() {
         if (count == rowCapacity) {
-            grow();
+            growRowCapacity();
         }
         return rowAddress(count);
     }
@@ -202,7 +202,7 @@ final class SortRows implements AutoCloseable {
         long rightEnd = rowsAddress + to * ROW_BYTES;
         long at = targetAddress + from * ROW_BYTES;
         while (left < leftEnd && right < rightEnd) {
-            if (compare(left, right) <= 0) {
+            if (compareRows(left, right) <= 0) {
                 Memory.copy(left, at, ROW_BYTES);
                 left += ROW_BYTES;
             } else {
@@ -215,7 +215,7 @@ final class SortRows implements AutoCloseable {
         Memory.copy(right, at + leftEnd - left, rightEnd - right);
     }
 
-    private int compare(long one, long other) {
+    private int compareRows(long one, long other) {
         int order = sortsByText ? compareTexts(one, other) : compareScores(one, other);
         return isDescending ? -order : order;
     }

@@ -122,9 +122,9 @@ public final class SortedSetAlgebraCommands implements Family {
         }
 
         /// Computes the members of the result and their scores.
-        void run(ScoredResult result) {
+        void computeInto(ScoredResult result) {
             switch (operation) {
-                case UNION -> union(result);
+                case UNION -> unite(result);
                 case INTER -> intersect(result);
                 case DIFF ->
                     sources.visitDifference(call::expectBytesCopied, member -> result.put(member, sources.score()));
@@ -132,7 +132,7 @@ public final class SortedSetAlgebraCommands implements Family {
             result.sort();
         }
 
-        private void union(ScoredResult result) {
+        private void unite(ScoredResult result) {
             for (int number : sourceOrder) {
                 sources.beginIteration(number);
                 while (sources.next()) {
@@ -217,18 +217,18 @@ public final class SortedSetAlgebraCommands implements Family {
     private static void computeAndReply(Call call, Operation operation) {
         var wanted = new AlgebraOptions(call, operation, 1, false);
         try (var result = call.sortedSets().beginResult()) {
-            wanted.run(result);
-            Score.begin(call, result.count(), wanted.withScores);
+            wanted.computeInto(result);
+            Score.beginMembersReply(call, result.count(), wanted.withScores);
             while (result.next()) {
                 Score.replyMember(call, result.member(), result.score(), wanted.withScores);
             }
         }
     }
 
-    private static void store(Call call, Operation operation, Event event) {
+    private static void computeAndStore(Call call, Operation operation, Event event) {
         var wanted = new AlgebraOptions(call, operation, 2, true);
         try (var result = call.sortedSets().beginResult()) {
-            wanted.run(result);
+            wanted.computeInto(result);
             call.reply().integer(result.storeAt(call.at(1), event));
         }
     }
@@ -276,7 +276,7 @@ public final class SortedSetAlgebraCommands implements Family {
 
     /// Replies with how many members were stored; if there are none, the destination is deleted.
     void zunionstore(Call call) {
-        store(call, Operation.UNION, Event.ZUNIONSTORE);
+        computeAndStore(call, Operation.UNION, Event.ZUNIONSTORE);
     }
 
     final Command zinterstore = writes("zinterstore destination:key numkeys key [key ...] " + OPTIONS_SYNTAX, GROWS)
@@ -287,7 +287,7 @@ public final class SortedSetAlgebraCommands implements Family {
 
     /// Like [#zunionstore(Call)].
     void zinterstore(Call call) {
-        store(call, Operation.INTER, Event.ZINTERSTORE);
+        computeAndStore(call, Operation.INTER, Event.ZINTERSTORE);
     }
 
     final Command zdiffstore = writes("zdiffstore destination:key numkeys key [key ...]", GROWS)
@@ -298,7 +298,7 @@ public final class SortedSetAlgebraCommands implements Family {
 
     /// Like [#zunionstore(Call)].
     void zdiffstore(Call call) {
-        store(call, Operation.DIFF, Event.ZDIFFSTORE);
+        computeAndStore(call, Operation.DIFF, Event.ZDIFFSTORE);
     }
 
     final Command zintercard = reads("zintercard numkeys key [key ...] [LIMIT limit:integer]")

@@ -23,7 +23,7 @@ import java.util.concurrent.ThreadLocalRandom;
 public final class SortedSetPopCommands implements Family {
     /// If more than one in this many members is wanted, iterating over all members is faster than looking up
     /// each wanted one.
-    private static final int MEMBERS_PER_LOOKUP_MIN = 16;
+    private static final int TOTAL_TO_WANTED_RATIO_MIN = 16;
 
     /// The cost of replying and removing one member, in steps.
     private static final int STEPS_PER_POPPED_MEMBER = 3;
@@ -68,13 +68,13 @@ public final class SortedSetPopCommands implements Family {
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         int popped = (int) Math.min(count, set.count());
-        expectPopWorkAndReply(call, set, popped, popsMax);
+        expectPopWorkAndReplySize(call, set, popped, popsMax);
         boolean inPairs = isCounted && call.reply().protocol() == 3;
         call.reply().array(inPairs ? popped : 2 * popped);
         popAndReply(call, set, popped, popsMax, inPairs);
     }
 
-    static void expectPopWorkAndReply(Call call, SortedSets set, int popCount, boolean popsMax) {
+    static void expectPopWorkAndReplySize(Call call, SortedSets set, int popCount, boolean popsMax) {
         call.expectWork((long) STEPS_PER_POPPED_MEMBER * popCount);
         set.beginIteration(popsMax ? set.count() - 1 : 0, popsMax);
         long bytes = 0;
@@ -127,7 +127,7 @@ public final class SortedSetPopCommands implements Family {
             return false;
         }
         int popped = (int) Math.min(options.count, set.count());
-        expectPopWorkAndReply(call, set, popped, options.popsMax);
+        expectPopWorkAndReplySize(call, set, popped, options.popsMax);
         call.reply().array(2);
         call.reply().bulk(key);
         call.reply().array(popped);
@@ -197,7 +197,7 @@ public final class SortedSetPopCommands implements Family {
             return;
         }
         boolean withScores = call.count() > 3;
-        long count = RandomCount.of(call, 2, withScores);
+        long count = RandomCount.parseAt(call, 2, withScores);
         if (call.count() > 4 || (withScores && !call.at(3).is("WITHSCORES"))) {
             throw SYNTAX;
         }
@@ -211,7 +211,7 @@ public final class SortedSetPopCommands implements Family {
 
     private static void replyMembersWithRepeats(Call call, SortedSets set, long count, boolean withScores) {
         int shown = set.count() == 0 ? 0 : RandomCount.countWithRepeats(call, count);
-        Score.begin(call, shown, withScores);
+        Score.beginMembersReply(call, shown, withScores);
         for (long i = 0; i < shown; i++) {
             set.beginIteration(ThreadLocalRandom.current().nextLong(set.count()), false);
             set.next();
@@ -221,9 +221,9 @@ public final class SortedSetPopCommands implements Family {
 
     private static void replyDistinctMembers(Call call, SortedSets set, long count, boolean withScores) {
         call.expectWork(Math.min(count, set.count()));
-        var choice = RandomChoice.of(call, set.count(), count);
-        Score.begin(call, choice.count(), withScores);
-        if (choice.count() > set.count() / MEMBERS_PER_LOOKUP_MIN) {
+        var choice = RandomChoice.chooseIndexes(call, set.count(), count);
+        Score.beginMembersReply(call, choice.count(), withScores);
+        if (choice.count() > set.count() / TOTAL_TO_WANTED_RATIO_MIN) {
             set.beginIteration(0, false);
             for (int rank = 0; set.next(); rank++) {
                 if (choice.isChosen(rank)) {

@@ -8,7 +8,8 @@ import io.redpoll.node.store.SortedSets;
 import io.redpoll.platform.bytes.Doubles;
 import io.redpoll.platform.bytes.Slice;
 
-/// The range of members in a call: parsed and checked by [#of], and converted to ranks by [#resolveRanks(SortedSets)].
+/// The range of members in a call: parsed and checked by [#parse], and converted to ranks by
+/// [#resolveRanks(SortedSets)].
 final class SortedSetRange {
     /// What the ends of a range are compared with.
     enum By {
@@ -30,7 +31,7 @@ final class SortedSetRange {
     private boolean isMaxExclusive;
     private boolean hasMinName;
     private boolean hasMaxName;
-    private boolean isEmpty;
+    private boolean hasInvertedInfiniteBound;
 
     private long fromRank;
     private long toRank;
@@ -40,7 +41,7 @@ final class SortedSetRange {
     }
 
     /// @throws io.redpoll.node.error.CommandException if an end is not valid
-    static SortedSetRange of(By rangeType, Slice min, Slice max) {
+    static SortedSetRange parse(By rangeType, Slice min, Slice max) {
         var range = new SortedSetRange(rangeType);
         switch (rangeType) {
             case RANK -> {
@@ -79,9 +80,9 @@ final class SortedSetRange {
     }
 
     private void parseLexBounds(Slice min, Slice max) {
-        hasMinName = isName(min);
-        hasMaxName = isName(max);
-        isEmpty = (!hasMinName && min.at(0) == '+') || (!hasMaxName && max.at(0) == '-');
+        hasMinName = isMemberNameBound(min);
+        hasMaxName = isMemberNameBound(max);
+        hasInvertedInfiniteBound = (!hasMinName && min.at(0) == '+') || (!hasMaxName && max.at(0) == '-');
         isMinExclusive = isExclusive(min);
         isMaxExclusive = isExclusive(max);
         if (hasMinName) {
@@ -93,7 +94,7 @@ final class SortedSetRange {
     }
 
     /// Whether an end is a name; otherwise it is `-` or `+`.
-    private static boolean isName(Slice end) {
+    private static boolean isMemberNameBound(Slice end) {
         int first = end.isEmpty() ? 0 : end.at(0);
         if (first == '(' || first == '[') {
             return true;
@@ -121,7 +122,7 @@ final class SortedSetRange {
                 toRank = (hasMaxName ? set.countNamesBefore(maxName, !isMaxExclusive) : count) - 1;
             }
         }
-        if (isEmpty || count == 0 || toRank < fromRank) {
+        if (hasInvertedInfiniteBound || count == 0 || toRank < fromRank) {
             fromRank = 0;
             toRank = -1;
         }

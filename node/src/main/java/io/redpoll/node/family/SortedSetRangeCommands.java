@@ -80,7 +80,7 @@ public final class SortedSetRangeCommands implements Family {
         /// The range whose ends are the arguments at an index and after it.
         SortedSetRange parseRangeAt(Call call, int index) {
             boolean isTurned = isReversed && rangeType != By.RANK;
-            return SortedSetRange.of(
+            return SortedSetRange.parse(
                     rangeType, call.at(isTurned ? index + 1 : index), call.at(isTurned ? index : index + 1));
         }
 
@@ -105,7 +105,7 @@ public final class SortedSetRangeCommands implements Family {
         set.open(call.at(1));
         wanted.resolveAndLimit(call, range);
         call.expectWork(range.count());
-        Score.begin(call, range.count(), wanted.withScores);
+        Score.beginMembersReply(call, range.count(), wanted.withScores);
         set.beginIteration(wanted.isReversed ? range.toRank() : range.fromRank(), wanted.isReversed);
         for (long left = range.count(); left > 0 && set.next(); left--) {
             Score.replyCurrentMember(call, set, wanted.withScores);
@@ -189,7 +189,7 @@ public final class SortedSetRangeCommands implements Family {
         set.openForWrite(call.at(2));
         wanted.resolveAndLimit(call, range);
         call.expectWork(STEPS_PER_STORED_MEMBER * range.count());
-        journalRanksIfScoresDiffer(call, "ZRANGESTORE", 2, wanted.rangeType, range);
+        journalLexRangeAsRanksIfNeeded(call, "ZRANGESTORE", 2, wanted.rangeType, range);
         try (var result = set.beginResult()) {
             set.beginIteration(range.fromRank(), false);
             long bytes = 0;
@@ -224,7 +224,7 @@ public final class SortedSetRangeCommands implements Family {
     }
 
     private static void replyRangeCount(Call call, By by) {
-        var range = SortedSetRange.of(by, call.at(2), call.at(3));
+        var range = SortedSetRange.parse(by, call.at(2), call.at(3));
         var set = call.sortedSets();
         set.open(call.at(1));
         call.reply().integer(range.resolveRanks(set).count());
@@ -264,12 +264,12 @@ public final class SortedSetRangeCommands implements Family {
     }
 
     private static void removeRange(Call call, By by, Event event) {
-        var range = SortedSetRange.of(by, call.at(2), call.at(3));
+        var range = SortedSetRange.parse(by, call.at(2), call.at(3));
         var set = call.sortedSets();
         set.openForWrite(call.at(1));
         range.resolveRanks(set);
         call.expectWork(range.count());
-        journalRanksIfScoresDiffer(call, "ZREMRANGEBYRANK", 1, by, range);
+        journalLexRangeAsRanksIfNeeded(call, "ZREMRANGEBYRANK", 1, by, range);
         set.removeRange(range.fromRank(), range.count());
         set.finishChanges(event);
         call.reply().integer(range.count());
@@ -277,7 +277,7 @@ public final class SortedSetRangeCommands implements Family {
 
     /// Journals a range of names as ranks if the scores of the opened set differ. The range then depends on the
     /// encoding, which may be another one on a replica or after a restart.
-    private static void journalRanksIfScoresDiffer(
+    private static void journalLexRangeAsRanksIfNeeded(
             Call call, String command, int keyCount, By by, SortedSetRange range) {
         var set = call.sortedSets();
         set.beginIteration(0, false);

@@ -44,7 +44,7 @@ public final class StreamCommands implements Family {
     /// length after a trim.
     void xadd(Call call) {
         var options = StreamTrimOptions.parse(call, true);
-        int idAt = options.endIndex();
+        int idAt = options.indexAfterOptions();
         int pairs = (call.count() - idAt - 1) / 2;
         if (pairs < 1 || (call.count() - idAt) % 2 == 0) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
@@ -98,7 +98,7 @@ public final class StreamCommands implements Family {
             stream.reportEvent(Event.XTRIM);
         }
         if (isOpen || isSeqOpen || options.isApproximate() || options.hasProducer()) {
-            journal(call, options, id);
+            journalXadd(call, options, id);
         }
         if (producerId != null) {
             StreamProducerCommands.recordIdempotentId(call, options.producer(call), producerId, id);
@@ -152,12 +152,12 @@ public final class StreamCommands implements Family {
         return stream.exists() ? stream.content().lastId() : StreamId.MIN;
     }
 
-    private static void journal(Call call, StreamTrimOptions options, StreamId id) {
-        int idAt = options.endIndex();
+    private static void journalXadd(Call call, StreamTrimOptions options, StreamId id) {
+        int idAt = options.indexAfterOptions();
         var record = call.journalAs(2 + options.journalArgumentCount() + call.count() - idAt);
         record.bulk(JournalKeywords.XADD);
         record.bulk(call.at(1));
-        options.write(record, call.streams().content().length());
+        options.writeToJournalRecord(record, call.streams().content().length());
         record.bulk(call.streams().idText(id));
         for (int i = idAt + 1; i < call.count(); i++) {
             record.bulk(call.at(i));
@@ -185,7 +185,7 @@ public final class StreamCommands implements Family {
             var record = call.journalAs(2 + options.journalArgumentCount());
             record.bulk(JournalKeywords.XTRIM);
             record.bulk(call.at(1));
-            options.write(record, stream.content().length());
+            options.writeToJournalRecord(record, stream.content().length());
         }
         call.reply().integer(trimmedCount);
     }
@@ -292,7 +292,7 @@ public final class StreamCommands implements Family {
         var stream = call.streams();
         boolean exists = stream.openForWrite(call.at(1));
         if (exists && asked.referencePolicy != References.KEEP) {
-            StreamTrimOptions.expectLookups(call, asked.ids.length);
+            StreamTrimOptions.expectLookupWork(call, asked.ids.length);
         } else if (exists) {
             call.expectWork(asked.ids.length * stream.lookupSteps());
         }

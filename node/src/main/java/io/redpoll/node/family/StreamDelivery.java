@@ -24,7 +24,7 @@ final class StreamDelivery {
     static final int STEPS_PER_DELIVERY = 10;
 
     /// About the memory of a pending entry and its records, without names.
-    private static final int ENTRY_BYTES = 400;
+    private static final int BYTES_PER_PENDING_ENTRY = 400;
 
     /// The limit for one command, even without a ceiling, so that its record fits into a buffer.
     private static final long RESERVED_BYTES_MAX = 1L << 30;
@@ -33,7 +33,7 @@ final class StreamDelivery {
     private static final int RECORDS_PER_READ_MAX = 4;
 
     /// One for a new consumer. The journal holds the text of each record twice.
-    private static final int COPIES_OF_NAMES = 1 + 2 * RECORDS_PER_READ_MAX;
+    private static final int NAME_COPIES_PER_READ = 1 + 2 * RECORDS_PER_READ_MAX;
 
     private final Call call;
     private final Streams stream;
@@ -82,18 +82,21 @@ final class StreamDelivery {
     /// @param nameBytes the length of key, group and consumer, added up over all streams
     static void reserveForReads(Call call, int streams, long nameBytes) {
         call.memory().requireRoom(0);
-        reserveBytes(call, COPIES_OF_NAMES * nameBytes + (long) RECORDS_PER_READ_MAX * ENTRY_BYTES * streams);
+        reserveBytes(
+                call,
+                NAME_COPIES_PER_READ * nameBytes + (long) RECORDS_PER_READ_MAX * BYTES_PER_PENDING_ENTRY * streams);
     }
 
     /// The journal repeats all names for each claimed entry, and holds that text twice.
     private long bytesPerClaim() {
-        return ENTRY_BYTES + 2L * (key.length() + (long) group.name().length() + consumerName.length());
+        return BYTES_PER_PENDING_ENTRY
+                + 2L * (key.length() + (long) group.name().length() + consumerName.length());
     }
 
     /// Reserves the memory for one more entry; [#reserveForReads] has done that for the first one.
     ///
     /// @return false if the read must end early
-    private boolean tryReserveNext(int delivered) {
+    private boolean tryReserveNextEntry(int delivered) {
         return delivered == 0 || call.memory().tryReserveMore(bytesPerClaim(), RESERVED_BYTES_MAX);
     }
 
@@ -142,7 +145,7 @@ final class StreamDelivery {
         int mark = reply.size();
         int claimed = 0;
         for (var pending : idle.oldestFirst()) {
-            if (!tryReserveNext(claimed)) {
+            if (!tryReserveNextEntry(claimed)) {
                 break;
             }
             var entry = stream.entries(pending.id(), pending.id());
@@ -154,7 +157,7 @@ final class StreamDelivery {
             journalClaim(id, nowMs, pending.deliveryCount() + 1);
             claimed++;
         }
-        boolean isFull = claimed == IdleEntries.ENTRIES_MAX || (count > 0 && claimed == count);
+        boolean isFull = claimed == IdleEntries.CLAIMED_ENTRIES_MAX || (count > 0 && claimed == count);
         int fresh = isFull || !hasNewEntries() ? 0 : deliverNewEntries(count == 0 ? 0 : count - claimed, noAck, true);
         reply.insertArrayHeader(mark, claimed + fresh);
         markStreamChanged();
@@ -183,7 +186,7 @@ final class StreamDelivery {
         var from = group.lastDeliveredId().next();
         int shown = 0;
         var entries = stream.entries(from, StreamId.MAX);
-        while ((count == 0 || shown < count) && entries.next() && tryReserveNext(shown)) {
+        while ((count == 0 || shown < count) && entries.next() && tryReserveNextEntry(shown)) {
             if (showsDelivery) {
                 replyWithDeliveryInfo(entries, 0, 0);
             } else {
@@ -231,7 +234,7 @@ final class StreamDelivery {
         while (!after.equals(StreamId.MAX)
                 && (count == 0 || shown < count)
                 && pending.next()
-                && tryReserveNext(shown)) {
+                && tryReserveNextEntry(shown)) {
             var entry = stream.entries(pending.id(), pending.id());
             if (entry.next()) {
                 StreamIds.replyEntry(reply, entry);

@@ -249,7 +249,7 @@ public final class StreamGroupCommands implements Family {
         var stream = call.streams();
         var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group != null) {
-            StreamTrimOptions.expectLookups(call, asked.ids().length);
+            StreamTrimOptions.expectLookupWork(call, asked.ids().length);
         }
         call.reply().array(asked.ids().length);
         boolean isDeleted = false;

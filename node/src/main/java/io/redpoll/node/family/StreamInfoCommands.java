@@ -75,7 +75,7 @@ public final class StreamInfoCommands implements Family {
         replyId(reply, "recorded-first-entry-id", stream, content.firstId());
         if (producers != null) {
             call.expectWork(producers.producerCount());
-            replyProducers(reply, producers);
+            replyIdempotentProducers(reply, producers);
         }
         if (isFull) {
             reply.bulk("entries");
@@ -104,7 +104,7 @@ public final class StreamInfoCommands implements Family {
         reply.bulk(stream.idText(id));
     }
 
-    private static void replyProducers(RespWriter reply, StreamProducers producers) {
+    private static void replyIdempotentProducers(RespWriter reply, StreamProducers producers) {
         reply.bulk("idmp-duration");
         reply.integer(producers.retentionSeconds());
         reply.bulk("idmp-maxsize");
@@ -187,12 +187,12 @@ public final class StreamInfoCommands implements Family {
 
     private static void replyEntriesReadAndLag(RespWriter reply, StreamContent content, StreamGroup group) {
         reply.bulk("entries-read");
-        replyUnlessUnknown(reply, group.entriesRead());
+        replyIntegerOrNil(reply, group.entriesRead());
         reply.bulk("lag");
-        replyUnlessUnknown(reply, content.lag(group));
+        replyIntegerOrNil(reply, content.lag(group));
     }
 
-    private static void replyUnlessUnknown(RespWriter reply, long number) {
+    private static void replyIntegerOrNil(RespWriter reply, long number) {
         if (number == StreamGroup.ENTRIES_READ_UNKNOWN) {
             reply.nil();
         } else {

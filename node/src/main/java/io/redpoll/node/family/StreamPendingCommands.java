@@ -58,7 +58,7 @@ public final class StreamPendingCommands implements Family {
         var stream = call.streams();
         var group = stream.open(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
-            throw noKeyOrGroup(call);
+            throw noKeyOrGroupError(call);
         }
         if (isRange) {
             var name = at + 3 < call.count() ? call.at(at + 3) : null;
@@ -93,7 +93,7 @@ public final class StreamPendingCommands implements Family {
         }
     }
 
-    private static CommandException noKeyOrGroup(Call call) {
+    private static CommandException noKeyOrGroupError(Call call) {
         return CommandException.noKeyOrGroup(call.at(1).toString(), call.at(2).toString());
     }
 
@@ -140,7 +140,7 @@ public final class StreamPendingCommands implements Family {
         var stream = call.streams();
         var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
-            throw noKeyOrGroup(call);
+            throw noKeyOrGroupError(call);
         }
         var asked = new Claim(call, stream.nowMs());
         call.expectWork(asked.ids.length * stream.replySteps());
@@ -152,7 +152,7 @@ public final class StreamPendingCommands implements Family {
             stream.groups().setReadPosition(group, asked.lastId, group.entriesRead());
         }
         if (asked.isFromSnapshot) {
-            restorePending(call, group, delivery, asked);
+            restorePendingEntries(call, group, delivery, asked);
             return;
         }
         delivery.ensureConsumerExists();
@@ -176,7 +176,7 @@ public final class StreamPendingCommands implements Family {
 
     /// Makes the entries pending, whether the stream has them or not. The call is journalled as it is, and nobody
     /// reads its reply.
-    private static void restorePending(Call call, StreamGroup group, StreamDelivery delivery, Claim options) {
+    private static void restorePendingEntries(Call call, StreamGroup group, StreamDelivery delivery, Claim options) {
         var consumer = delivery.findOrCreateConsumer();
         consumer.setActiveTimeMs(options.nowMs);
         for (var id : options.ids) {
@@ -328,7 +328,7 @@ public final class StreamPendingCommands implements Family {
             .by(this::xautoclaim);
 
     /// XAUTOCLAIM checks at most this many times COUNT pending entries (t_stream.c, xautoclaimCommand).
-    private static final int ATTEMPTS_PER_ENTRY = 10;
+    private static final int AUTOCLAIM_ATTEMPTS_FACTOR = 10;
 
     /// Replies with three things: the id to continue from (0-0 at the end); the claimed entries (with JUSTID, only
     /// their ids); and the ids of deleted entries that are no longer pending. Journalled as XCLAIM.
@@ -351,11 +351,11 @@ public final class StreamPendingCommands implements Family {
                 throw SYNTAX;
             }
         }
-        int count = (int) Math.min(wanted, IdleEntries.ENTRIES_MAX);
+        int count = (int) Math.min(wanted, IdleEntries.CLAIMED_ENTRIES_MAX);
         var stream = call.streams();
         var group = stream.openForWrite(call.at(1)) ? stream.content().findGroup(call.at(2)) : null;
         if (group == null) {
-            throw noKeyOrGroup(call);
+            throw noKeyOrGroupError(call);
         }
         call.expectWork(
                 (StreamDelivery.STEPS_PER_DELIVERY + stream.replySteps()) * Math.min(count, group.pendingCount()));
@@ -371,7 +371,7 @@ public final class StreamPendingCommands implements Family {
         int shown = 0;
         var next = from;
         boolean isAtEnd = false;
-        for (int attempts = count * ATTEMPTS_PER_ENTRY; !isAtEnd; attempts--) {
+        for (int attempts = count * AUTOCLAIM_ATTEMPTS_FACTOR; !isAtEnd; attempts--) {
             var pending = stream.groups().pendingFrom(group, next);
             if (!pending.next()) {
                 isAtEnd = true;

@@ -62,10 +62,10 @@ public final class StreamProducerCommands implements Family {
             call.expectWork(producers.producerCount());
             call.expectWork(producers.idCount());
         }
-        boolean needsLimits = takesConfiguredLimits(stream);
+        boolean needsLimits = usesConfiguredIdmpLimits(stream);
         stream.producerIds().setRetention(seconds, idsMax);
         if (needsLimits) {
-            journalLimits(call);
+            journalIdmpLimits(call);
         }
         stream.finishChangesSilently();
         call.reply().ok();
@@ -123,10 +123,10 @@ public final class StreamProducerCommands implements Family {
     /// Adds a producer's id to the claimed stream, and journals that.
     static void recordIdempotentId(Call call, Slice producer, Slice id, StreamId entry) {
         var stream = call.streams();
-        boolean needsLimits = takesConfiguredLimits(stream);
+        boolean needsLimits = usesConfiguredIdmpLimits(stream);
         stream.producerIds().add(producer, id, entry);
         if (needsLimits) {
-            journalLimits(call);
+            journalIdmpLimits(call);
         }
         var record = call.journalAs(5);
         record.bulk("XIDMPRECORD");
@@ -138,11 +138,11 @@ public final class StreamProducerCommands implements Family {
 
     /// Whether the stream will take its limits from the settings. A replay with other settings could keep many times
     /// as many ids.
-    private static boolean takesConfiguredLimits(Streams stream) {
+    private static boolean usesConfiguredIdmpLimits(Streams stream) {
         return stream.content().producers() == null;
     }
 
-    private static void journalLimits(Call call) {
+    private static void journalIdmpLimits(Call call) {
         var producers = Objects.requireNonNull(call.streams().content().producers());
         var record = call.journalAs(6);
         record.bulk("XCFGSET");
@@ -158,7 +158,7 @@ public final class StreamProducerCommands implements Family {
     ///
     /// Each pair is hashed separately, and the hashes are summed. The hash is cryptographic, because an entry whose
     /// id collided with another's would be dropped as a duplicate.
-    static Slice contentHashId(Call call, int firstFieldIndex, int pairCount) {
+    static Slice idFromContentHash(Call call, int firstFieldIndex, int pairCount) {
         long high = 0;
         long low = 0;
         try {

@@ -69,8 +69,8 @@ public final class StreamReadCommands implements Family {
         readOrWait(call, new Reading(call, true));
     }
 
-    /// Finds the keys after the word STREAMS. Parses the options as [Reading#readOptions] does, because a group, a
-    /// consumer or a key may also be named STREAMS.
+    /// Finds the keys after the word STREAMS. Parses the options as [Reading#parseOptions] does, because a group,
+    /// a consumer or a key may also be named STREAMS.
     private static boolean findStreamKeys(Arguments call, KeyPositions into) {
         int at = 1;
         while (at < call.count() && !call.at(at).is("STREAMS")) {
@@ -112,7 +112,7 @@ public final class StreamReadCommands implements Family {
                                     Type.STREAM,
                                     reading.timeoutMs,
                                     reading.isXreadgroup,
-                                    reading.hasClaimOption() ? reading::untilNextClaimableMs : null,
+                                    reading.hasClaimOption() ? reading::timeUntilNextClaimableMs : null,
                                     reading::retryOnKey));
         } else {
             reply.nilArray();
@@ -150,7 +150,7 @@ public final class StreamReadCommands implements Family {
 
         Reading(Call call, boolean isXreadgroup) {
             this.isXreadgroup = isXreadgroup;
-            readOptions(call);
+            parseOptions(call);
             if (streamCount == 0) {
                 throw SYNTAX;
             }
@@ -163,14 +163,14 @@ public final class StreamReadCommands implements Family {
             long steps = 0;
             for (int i = 0; i < streamCount; i++) {
                 afterIds[i] = resolveAfterId(call, i);
-                steps += lookupSteps(call, afterIds[i]);
+                steps += estimateLookupSteps(call, afterIds[i]);
                 call.expectWork(steps);
             }
         }
 
         /// The work of finding the entry after an id in the opened stream. There is none for a reader that is up to
         /// date.
-        private long lookupSteps(Call call, @Nullable StreamId id) {
+        private long estimateLookupSteps(Call call, @Nullable StreamId id) {
             var stream = call.streams();
             if (!stream.exists()
                     || stream.lookupSteps() == 0
@@ -183,7 +183,7 @@ public final class StreamReadCommands implements Family {
         }
 
         /// Only new entries become pending. A consumer can still read and acknowledge its earlier ones.
-        private void requireRoomForPending(Call call) {
+        private void requireRoomForPendingEntries(Call call) {
             for (int i = 0; i < streamCount && !noAck; i++) {
                 if (afterIds[i] == null) {
                     call.memory().requireRoomForData();
@@ -193,7 +193,7 @@ public final class StreamReadCommands implements Family {
         }
 
         void reserveMemory(Call call) {
-            requireRoomForPending(call);
+            requireRoomForPendingEntries(call);
             long bytes = (long) streamCount * call.at(groupNameIndex).length();
             bytes += (long) streamCount * call.at(groupNameIndex + 1).length();
             for (int i = 0; i < streamCount; i++) {
@@ -202,7 +202,7 @@ public final class StreamReadCommands implements Family {
             StreamDelivery.reserveForReads(call, streamCount, bytes);
         }
 
-        private void readOptions(Call call) {
+        private void parseOptions(Call call) {
             var options = call.optionsFrom(1);
             while (streamCount == 0 && options.next()) {
                 if (options.is("BLOCK") && options.hasMore(1)) {
@@ -255,7 +255,7 @@ public final class StreamReadCommands implements Family {
         }
 
         /// The milliseconds until a pending entry may have been idle long enough to be claimed.
-        long untilNextClaimableMs() {
+        long timeUntilNextClaimableMs() {
             return Arrays.stream(nextClaimableAtMs).min().orElseThrow() - elapsedMs();
         }
 
@@ -316,7 +316,7 @@ public final class StreamReadCommands implements Family {
                 if ((onlyKey != null && !key.sameAs(onlyKey)) || !stream.open(key)) {
                     continue;
                 }
-                steps += lookupSteps(call, afterIds[i]);
+                steps += estimateLookupSteps(call, afterIds[i]);
                 call.expectWork(steps);
                 long entrySteps = StreamDelivery.STEPS_PER_DELIVERY + stream.replySteps();
                 if (wanted <= Call.EVENT_LOOP_WORK_MAX / entrySteps / streamCount && !hasClaimOption()) {
@@ -369,7 +369,7 @@ public final class StreamReadCommands implements Family {
                     last = call.streams().lastEntryId();
                 }
                 if (!isXreadgroup) {
-                    steps += lookupSteps(call, id);
+                    steps += estimateLookupSteps(call, id);
                     call.expectWork(steps);
                 }
             }
@@ -397,12 +397,12 @@ public final class StreamReadCommands implements Family {
             if (!openedStream.entries(from, StreamId.MAX).next()) {
                 return false;
             }
-            begin(call, key);
+            beginStreamReply(call, key);
             StreamIds.replyEntries(call, openedStream.entries(from, StreamId.MAX), entriesPerStreamMax);
             return true;
         }
 
-        private static void begin(Call call, Slice key) {
+        private static void beginStreamReply(Call call, Slice key) {
             if (call.reply().protocol() < 3) {
                 call.reply().array(2);
             }
@@ -420,9 +420,9 @@ public final class StreamReadCommands implements Family {
             var delivery = new StreamDelivery(call, key, group, call.at(groupNameIndex + 1));
             if (from == null && hasClaimOption()) {
                 var idle = new IdleEntries(openedStream, group, minIdleMs, entriesPerStreamMax);
-                nextClaimableAtMs[index] = elapsedMs() + Math.min(idle.untilNextIdleMs(), Integer.MAX_VALUE);
+                nextClaimableAtMs[index] = elapsedMs() + Math.min(idle.timeUntilNextIdleMs(), Integer.MAX_VALUE);
                 if (!idle.isEmpty() || delivery.hasNewEntries()) {
-                    begin(call, key);
+                    beginStreamReply(call, key);
                     delivery.claimIdleAndReply(idle, entriesPerStreamMax, noAck);
                     return true;
                 }
@@ -434,7 +434,7 @@ public final class StreamReadCommands implements Family {
                 }
                 return false;
             }
-            begin(call, key);
+            beginStreamReply(call, key);
             if (from == null) {
                 delivery.replyNewEntries(entriesPerStreamMax, noAck);
             } else {

@@ -21,7 +21,7 @@ final class StreamTrimOptions {
     private static final long DEFAULT_LIMIT_CHUNKS = 100;
 
     private static final long DEFAULT_LIMIT_MAX = 1_000_000;
-    private static final long LIMIT_FOR_UNBOUNDED_CHUNKS = 10_000;
+    private static final long DEFAULT_LIMIT_IF_CHUNKS_UNBOUNDED = 10_000;
 
     private static final int COUNTED_ENTRIES_MAX = 1_000;
     private static final int ENTRIES_TRIMMED_PER_STEP = 10;
@@ -39,16 +39,16 @@ final class StreamTrimOptions {
     private boolean hasLimit;
     private References referencePolicy = References.KEEP;
     private boolean hasNoMkStream;
-    private int producerIndex;
+    private int producerArgumentIndex;
     private boolean isIdmpAuto;
-    private int endIndex;
+    private int indexAfterOptions;
 
     /// @param isXadd whether an id follows the options, as in XADD
     static StreamTrimOptions parse(Call call, boolean isXadd) {
         var options = new StreamTrimOptions();
-        options.endIndex = 2;
-        while (options.endIndex < call.count() && options.parseNextOption(call, isXadd)) {
-            options.endIndex++;
+        options.indexAfterOptions = 2;
+        while (options.indexAfterOptions < call.count() && options.parseNextOption(call, isXadd)) {
+            options.indexAfterOptions++;
         }
         if (options.hasLimit && options.limit != 0 && !options.hasTrimStrategy) {
             throw CommandException.LIMIT_WITHOUT_TRIMMING;
@@ -67,24 +67,24 @@ final class StreamTrimOptions {
 
     /// Reads the next option; returns false if it is XADD's id.
     private boolean parseNextOption(Call call, boolean isXadd) {
-        var word = call.at(endIndex);
+        var word = call.at(indexAfterOptions);
         var given = parseReferencePolicy(word);
-        boolean hasMore = endIndex + 1 < call.count();
+        boolean hasMore = indexAfterOptions + 1 < call.count();
         if (isXadd && word.is("*")) {
             return false;
         }
         if (word.is("MAXLEN") && hasMore) {
             advanceToThreshold(call);
-            maxLength = call.longAt(endIndex);
+            maxLength = call.longAt(indexAfterOptions);
             if (maxLength < 0) {
                 throw CommandException.NEGATIVE_MAXLEN;
             }
         } else if (word.is("MINID") && hasMore) {
             advanceToThreshold(call);
             trimsByMinId = true;
-            minId = StreamIds.parse(call.at(endIndex), 0);
+            minId = StreamIds.parse(call.at(indexAfterOptions), 0);
         } else if (word.is("LIMIT") && hasMore) {
-            limit = call.longAt(++endIndex);
+            limit = call.longAt(++indexAfterOptions);
             if (limit < 0) {
                 throw CommandException.NEGATIVE_TRIM_LIMIT;
             }
@@ -93,10 +93,10 @@ final class StreamTrimOptions {
             hasNoMkStream = true;
         } else if (given != null) {
             referencePolicy = given;
-        } else if (isXadd && endIndex + 2 < call.count() && word.is("IDMP")) {
+        } else if (isXadd && indexAfterOptions + 2 < call.count() && word.is("IDMP")) {
             parseProducer(call, "IDMP");
-            endIndex++;
-            if (call.at(endIndex).isEmpty()) {
+            indexAfterOptions++;
+            if (call.at(indexAfterOptions).isEmpty()) {
                 throw CommandException.error("syntax error, IDMP requires a non-empty idempotent ID");
             }
         } else if (isXadd && hasMore && word.is("IDMPAUTO")) {
@@ -114,8 +114,8 @@ final class StreamTrimOptions {
         if (hasProducer()) {
             throw CommandException.error("syntax error, IDMP/IDMPAUTO specified multiple times");
         }
-        producerIndex = ++endIndex;
-        if (call.at(endIndex).isEmpty()) {
+        producerArgumentIndex = ++indexAfterOptions;
+        if (call.at(indexAfterOptions).isEmpty()) {
             throw CommandException.error("syntax error, " + option + " requires a non-empty producer ID");
         }
     }
@@ -125,13 +125,13 @@ final class StreamTrimOptions {
             throw CommandException.MAXLEN_MINID_CONFLICT;
         }
         hasTrimStrategy = true;
-        endIndex++;
-        if (endIndex + 1 < call.count()) {
-            if (call.at(endIndex).is("~")) {
+        indexAfterOptions++;
+        if (indexAfterOptions + 1 < call.count()) {
+            if (call.at(indexAfterOptions).is("~")) {
                 isApproximate = true;
-                endIndex++;
-            } else if (call.at(endIndex).is("=")) {
-                endIndex++;
+                indexAfterOptions++;
+            } else if (call.at(indexAfterOptions).is("=")) {
+                indexAfterOptions++;
             }
         }
     }
@@ -147,8 +147,8 @@ final class StreamTrimOptions {
     }
 
     /// The index of the argument after the options.
-    int endIndex() {
-        return endIndex;
+    int indexAfterOptions() {
+        return indexAfterOptions;
     }
 
     boolean hasTrimStrategy() {
@@ -181,16 +181,16 @@ final class StreamTrimOptions {
         }
         switch (referencePolicy) {
             case KEEP -> call.expectWork(trimmedCount / ENTRIES_TRIMMED_PER_STEP);
-            case DELETE -> expectLookups(call, trimmedCount);
+            case DELETE -> expectLookupWork(call, trimmedCount);
             case ACKNOWLEDGED ->
-                expectLookups(
+                expectLookupWork(
                         call,
                         trimsByMinId ? trimmedCount : Long.signum(trimmedCount) * length); // it skips what must stay
         }
     }
 
     /// Reports the work of looking up this many entries in the opened stream and each of its groups.
-    static void expectLookups(Call call, long entries) {
+    static void expectLookupWork(Call call, long entries) {
         var stream = call.streams();
         call.expectWork(entries
                 * (STEPS_PER_GROUP_LOOKUP
@@ -202,29 +202,29 @@ final class StreamTrimOptions {
     StreamTrim toStreamTrim(EncodingConfig limits) {
         if (isApproximate && !hasLimit) {
             long defaultLimit = DEFAULT_LIMIT_CHUNKS * limits.streamNodeEntriesMax();
-            limit = defaultLimit <= 0 ? LIMIT_FOR_UNBOUNDED_CHUNKS : Math.min(defaultLimit, DEFAULT_LIMIT_MAX);
+            limit = defaultLimit <= 0 ? DEFAULT_LIMIT_IF_CHUNKS_UNBOUNDED : Math.min(defaultLimit, DEFAULT_LIMIT_MAX);
         }
         return new StreamTrim(trimsByMinId, maxLength, minId, isApproximate, limit, referencePolicy);
     }
 
     /// Whether the entry comes from an idempotent producer: IDMP or IDMPAUTO was given.
     boolean hasProducer() {
-        return producerIndex > 0;
+        return producerArgumentIndex > 0;
     }
 
     Slice producer(Call call) {
-        return call.at(producerIndex);
+        return call.at(producerArgumentIndex);
     }
 
     /// The id that the producer gives to the entry. IDMPAUTO derives it from the fields and values.
     Slice idempotentId(Call call) {
-        int fields = endIndex + 1;
+        int fields = indexAfterOptions + 1;
         return isIdmpAuto
-                ? StreamProducerCommands.contentHashId(call, fields, (call.count() - fields) / 2)
-                : call.at(producerIndex + 1);
+                ? StreamProducerCommands.idFromContentHash(call, fields, (call.count() - fields) / 2)
+                : call.at(producerArgumentIndex + 1);
     }
 
-    /// How many words [#write(RespWriter, long)] writes.
+    /// How many words [#writeToJournalRecord(RespWriter, long)] writes.
     int journalArgumentCount() {
         if (!hasTrimStrategy) {
             return 0;
@@ -238,7 +238,7 @@ final class StreamTrimOptions {
 
     /// Writes the options to the journal record, after the trim has run. The trim is written as an exact MAXLEN with
     /// the remaining length. With ACKED, which may keep some entries, the options are written unchanged.
-    void write(RespWriter record, long remainingLength) {
+    void writeToJournalRecord(RespWriter record, long remainingLength) {
         if (!hasTrimStrategy) {
             return;
         }

@@ -288,7 +288,7 @@ public final class StringCommands implements Family {
             record.bulk(JournalKeywords.PERSIST);
             record.bulk(key);
         } else if (expiresAt != NO_EXPIRY && call.keys().expireAt(key, expiresAt)) {
-            ExpiryCommands.journalExpireAt(call, key, expiresAt);
+            ExpiryCommands.journalExpiryOrDeletion(call, key, expiresAt);
         }
     }
 
@@ -319,7 +319,7 @@ public final class StringCommands implements Family {
 
     /// Replies with OK.
     void mset(Call call) {
-        requirePairs(call);
+        requireKeyValuePairs(call);
         setAllPairs(call);
         call.reply().ok();
     }
@@ -332,7 +332,7 @@ public final class StringCommands implements Family {
 
     /// Replies with 1, or with 0 if one of the keys existed and nothing was done.
     void msetnx(Call call) {
-        requirePairs(call);
+        requireKeyValuePairs(call);
         for (int i = 1; i < call.count(); i += 2) {
             if (call.keys().exists(call.at(i))) {
                 call.reply().integer(0);
@@ -395,7 +395,7 @@ public final class StringCommands implements Family {
         call.reply().integer(1);
     }
 
-    private static void requirePairs(Call call) {
+    private static void requireKeyValuePairs(Call call) {
         if (call.count() % 2 == 0) {
             throw CommandException.wrongNumberOfArguments(call.command().name);
         }

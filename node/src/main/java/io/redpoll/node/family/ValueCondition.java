@@ -49,12 +49,12 @@ enum ValueCondition {
         return switch (this) {
             case IFEQ -> value.sameAs(expected);
             case IFNE -> !value.sameAs(expected);
-            case IFDEQ -> hasDigest(value, expected);
-            case IFDNE -> !hasDigest(value, expected);
+            case IFDEQ -> matchesDigest(value, expected);
+            case IFDNE -> !matchesDigest(value, expected);
         };
     }
 
-    private static boolean hasDigest(Slice value, Slice expectedDigest) {
+    private static boolean matchesDigest(Slice value, Slice expectedDigest) {
         if (expectedDigest.length() != DIGEST_LENGTH) {
             throw CommandException.INVALID_DIGEST_LENGTH;
         }

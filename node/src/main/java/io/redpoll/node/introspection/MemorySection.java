@@ -85,7 +85,7 @@ public final class MemorySection implements InfoSection {
     }
 
     private void writeScripts(InfoLines to) {
-        long functionBytes = functions.textBytes();
+        long functionBytes = functions.totalSourceBytes();
         to.line("used_memory_lua", 0)
                 .line("used_memory_vm_eval", 0)
                 .line("used_memory_lua_human", "0B")

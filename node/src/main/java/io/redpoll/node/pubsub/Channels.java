@@ -48,14 +48,14 @@ public final class Channels {
     private static final int SUBSCRIBER_HEAP_BYTES = 700;
 
     /// The budget for matching one message against all patterns, in compared bytes. Once it is used up, each
-    /// further pattern may [backtrack][Glob] over only [#BACKTRACKED_BYTES_MAX] bytes. That is enough for any
-    /// pattern that was not designed to be slow.
-    private static final long COMPARED_BYTES_MAX = 1 << 20;
+    /// further pattern may [backtrack][Glob] over only [#BACKTRACK_BYTES_OVER_BUDGET] bytes. That is enough for
+    /// any pattern that was not designed to be slow.
+    private static final long MATCHING_BUDGET_BYTES = 1 << 20;
 
-    private static final int BACKTRACKED_BYTES_MAX = 1_000;
+    private static final int BACKTRACK_BYTES_OVER_BUDGET = 1_000;
     /// A virtual thread, such as that of a peer's message, leaves its carrier after this many compared bytes.
     /// Otherwise a few of them would delay health checks and elections.
-    private static final long BYTES_PER_YIELD = 1 << 20;
+    private static final long COMPARED_BYTES_PER_YIELD = 1 << 20;
 
     private static final int COMPARED_BYTES_PER_STEP = 50;
 
@@ -67,10 +67,10 @@ public final class Channels {
     private static final long MASTER_MESSAGE_STEPS_MAX = 10 * Call.EVENT_LOOP_WORK_MAX;
 
     /// A faster message of a master is not counted, because even a socket full of them takes only seconds.
-    private static final long SLOW_MESSAGE_NS = TimeUnit.MICROSECONDS.toNanos(20);
+    private static final long SLOW_MESSAGE_THRESHOLD_NS = TimeUnit.MICROSECONDS.toNanos(20);
 
     /// How long a series of slow messages may delay a master's writes. After that, they get half of the time.
-    private static final long SLOW_SERIES_NS = TimeUnit.MILLISECONDS.toNanos(200);
+    private static final long MASTER_WRITE_DELAY_NS_MAX = TimeUnit.MILLISECONDS.toNanos(200);
 
     private final DeliveryQueue deliveryQueue = new DeliveryQueue();
     private final LongSupplier unsentBytesMax;
@@ -79,20 +79,20 @@ public final class Channels {
     private final Map<Session, Subscriber> subscriberOfSession = new ConcurrentHashMap<>();
 
     /// When a master's writes will have had as much time as its slow messages. Used by the thread that applies them.
-    private long masterCatchUpEndNs = System.nanoTime();
+    private long masterWritePriorityUntilNs = System.nanoTime();
 
     /// The patterns of `subscribersByKind` again, for publishers. Walking a hash table takes as long as at its
     /// largest size.
     private final Set<Name> patterns = new ConcurrentSkipListSet<>();
 
     /// The length of all patterns together.
-    private final AtomicLong patternBytes = new AtomicLong();
+    private final AtomicLong totalPatternBytes = new AtomicLong();
 
     /// The long parts of them after a `*`, which may be compared again for each byte of a channel's name.
-    private final AtomicLong bytesAfterStars = new AtomicLong();
+    private final AtomicLong patternBytesAfterWildcards = new AtomicLong();
 
     /// How many subscriptions may get keyspace events.
-    private final AtomicInteger eventSubscriptionCount = new AtomicInteger();
+    private final AtomicInteger keyspaceEventSubscriptions = new AtomicInteger();
 
     /// Striped locks, selected by the hash of the channel's name. A lock is held while a message is delivered, so that
     /// all subscribers get the messages in the same order.
@@ -145,7 +145,7 @@ public final class Channels {
     /// Like [#publish(Slice, Slice)], for a caller that can neither wait nor move to a worker thread. If there are
     /// many patterns or subscribers, a background thread delivers the message.
     void publishWithoutWaiting(Slice channel, Slice message) {
-        if (matchingSteps(channel) + eventSubscriptionCount() <= INLINE_EVENT_STEPS_MAX) {
+        if (patternMatchingCost(channel) + keyspaceEventSubscriptions() <= INLINE_EVENT_STEPS_MAX) {
             publish(channel, message);
             return;
         }
@@ -165,12 +165,12 @@ public final class Channels {
                 : () -> deliver(Kind.CHANNEL, name, message, matchingPatterns(name));
         long beganNs = System.nanoTime();
         if (deliveryQueue.isEmpty()
-                && masterCatchUpEndNs - beganNs < SLOW_SERIES_NS
-                && (isSharded || matchingSteps(channel.length) <= MASTER_MESSAGE_STEPS_MAX)) {
+                && masterWritePriorityUntilNs - beganNs < MASTER_WRITE_DELAY_NS_MAX
+                && (isSharded || patternMatchingCost(channel.length) <= MASTER_MESSAGE_STEPS_MAX)) {
             delivery.run();
             long tookNs = System.nanoTime() - beganNs;
-            if (tookNs > SLOW_MESSAGE_NS) {
-                masterCatchUpEndNs = beganNs + Math.max(0, masterCatchUpEndNs - beganNs) + 2 * tookNs;
+            if (tookNs > SLOW_MESSAGE_THRESHOLD_NS) {
+                masterWritePriorityUntilNs = beganNs + Math.max(0, masterWritePriorityUntilNs - beganNs) + 2 * tookNs;
             }
         } else {
             deliveryQueue.addOrDrop((long) channel.length + message.length, delivery);
@@ -186,7 +186,7 @@ public final class Channels {
         long bytes = (long) name.bytes().length + payload.length;
         for (var match : matches) {
             count += subscriberCount(Kind.PATTERN, match);
-            bytes += heapBytes(match); // the subscription may end meanwhile
+            bytes += subscriptionHeapBytes(match); // the subscription may end meanwhile
         }
         if (count > 0) {
             deliveryQueue.add(bytes, () -> deliver(kind, name, payload, matches));
@@ -195,7 +195,7 @@ public final class Channels {
     }
 
     private int deliver(Kind kind, Name name, byte[] payload, List<Name> matches) {
-        synchronized (lockOf(name)) {
+        synchronized (channelLockOf(name)) {
             int count = deliverToChannel(kind, name, payload);
             if (!matches.isEmpty()) {
                 var message = new Message(name, payload);
@@ -212,26 +212,26 @@ public final class Channels {
     }
 
     /// An estimate of the work to compare a channel's name with all patterns, in units of 100 ns.
-    long matchingSteps(Slice channel) {
-        return matchingSteps(channel.length());
+    long patternMatchingCost(Slice channel) {
+        return patternMatchingCost(channel.length());
     }
 
-    private long matchingSteps(int channelBytes) {
+    private long patternMatchingCost(int channelBytes) {
         long count = patternCount();
-        long repeatedMax = COMPARED_BYTES_MAX + Glob.REPEATED_COMPARISONS_MAX + count * BACKTRACKED_BYTES_MAX;
-        long repeated = Math.min(bytesAfterStars.get() * channelBytes, repeatedMax);
-        long ofLongPatterns = Math.max(0, patternBytes.get() - count * COMPARED_BYTES_PER_STEP) + repeated;
+        long repeatedMax = MATCHING_BUDGET_BYTES + Glob.REPEATED_COMPARISONS_MAX + count * BACKTRACK_BYTES_OVER_BUDGET;
+        long repeated = Math.min(patternBytesAfterWildcards.get() * channelBytes, repeatedMax);
+        long ofLongPatterns = Math.max(0, totalPatternBytes.get() - count * COMPARED_BYTES_PER_STEP) + repeated;
         return count * (1L + channelBytes / COMPARED_BYTES_PER_STEP) + ofLongPatterns / COMPARED_BYTES_PER_STEP;
     }
 
     /// An upper limit for the receivers of a keyspace event.
-    int eventSubscriptionCount() {
-        return eventSubscriptionCount.get();
+    int keyspaceEventSubscriptions() {
+        return keyspaceEventSubscriptions.get();
     }
 
     /// The work of waiting for room for a message: too much for an event loop if the queue is nearly full.
-    long queueWaitSteps(long bytes) {
-        return deliveryQueue.isNearlyFull(bytes) ? Call.EVENT_LOOP_WORK_MAX + 1 : 0;
+    long queueWaitCost(long bytes) {
+        return deliveryQueue.wouldBeOverHalfFull(bytes) ? Call.EVENT_LOOP_WORK_MAX + 1 : 0;
     }
 
     /// See [DeliveryQueue#isBehind()].
@@ -253,7 +253,7 @@ public final class Channels {
         return deliverOrEnqueue(Kind.SHARD_CHANNEL, name, payload, List.of());
     }
 
-    private Object lockOf(Name name) {
+    private Object channelLockOf(Name name) {
         return channelLocks[((name.hashCode() * 0x9e37_79b9) >>> 16) % CHANNEL_LOCK_COUNT];
     }
 
@@ -267,7 +267,7 @@ public final class Channels {
             return List.of();
         }
         try (var buffer = new NameBuffer()) {
-            return matchingPatterns(buffer.of(channel));
+            return matchingPatterns(buffer.copyOf(channel));
         }
     }
 
@@ -278,18 +278,19 @@ public final class Channels {
         }
         var matches = new ArrayList<Name>();
         long compared = 0;
-        long pauseAt = Thread.currentThread().isVirtual() ? BYTES_PER_YIELD : Long.MAX_VALUE;
+        long pauseAt = Thread.currentThread().isVirtual() ? COMPARED_BYTES_PER_YIELD : Long.MAX_VALUE;
         try (var buffer = new NameBuffer()) {
             for (var pattern : patterns) {
-                int repeatedMax = compared < COMPARED_BYTES_MAX ? Glob.REPEATED_COMPARISONS_MAX : BACKTRACKED_BYTES_MAX;
-                int result = Glob.matchAndCountBytes(buffer.of(pattern), channel, false, repeatedMax);
+                int repeatedMax =
+                        compared < MATCHING_BUDGET_BYTES ? Glob.REPEATED_COMPARISONS_MAX : BACKTRACK_BYTES_OVER_BUDGET;
+                int result = Glob.matchAndCountBytes(buffer.copyOf(pattern), channel, false, repeatedMax);
                 compared += Math.abs(result);
                 if (result > 0) {
                     matches.add(pattern);
                 }
                 if (compared > pauseAt) {
                     LockSupport.parkNanos(1);
-                    pauseAt = compared + BYTES_PER_YIELD;
+                    pauseAt = compared + COMPARED_BYTES_PER_YIELD;
                 }
             }
         }
@@ -311,15 +312,15 @@ public final class Channels {
     ///     patterns would be too long
     void subscribe(Session session, Kind kind, Name name) {
         if (kind == Kind.PATTERN
-                && patternBytes.get() + name.bytes().length > patternBytesMax
+                && totalPatternBytes.get() + name.bytes().length > patternBytesMax
                 && !subscribersByName(kind).containsKey(name)) {
             throw CommandException.error("all patterns together may have only " + patternBytesMax + " bytes");
         }
         var subscriber = Objects.requireNonNullElseGet(subscriberOfSession.get(session), () -> addSubscriber(session));
-        if (!subscriber.namesOf(kind).contains(name)) {
-            session.chargeHeap(heapBytes(name));
-            subscriber.namesOf(kind).add(name);
-            eventSubscriptionCount.addAndGet(mayMatchKeyspaceEvents(kind, name) ? 1 : 0);
+        if (!subscriber.subscriptionsOf(kind).contains(name)) {
+            session.chargeHeap(subscriptionHeapBytes(name));
+            subscriber.subscriptionsOf(kind).add(name);
+            keyspaceEventSubscriptions.addAndGet(mayMatchKeyspaceEvents(kind, name) ? 1 : 0);
             subscribersByName(kind).compute(name, (same, before) -> {
                 var set = before;
                 if (set == null) {
@@ -332,11 +333,11 @@ public final class Channels {
                 set.add(subscriber);
                 return set;
             });
-            subscriber.updateSessionCounts();
+            subscriber.updateSubscriptionCounts();
         }
     }
 
-    private static long heapBytes(Name name) {
+    private static long subscriptionHeapBytes(Name name) {
         return SUBSCRIPTION_HEAP_BYTES + 2L * name.bytes().length;
     }
 
@@ -351,10 +352,10 @@ public final class Channels {
     /// Removes a subscription, if it exists. On the session's event loop.
     void unsubscribe(Session session, Kind kind, Name name) {
         var subscriber = subscriberOfSession.get(session);
-        if (subscriber != null && subscriber.namesOf(kind).remove(name)) {
+        if (subscriber != null && subscriber.subscriptionsOf(kind).remove(name)) {
             removeSubscription(subscriber, kind, name);
-            session.chargeHeap(-heapBytes(name));
-            subscriber.updateSessionCounts();
+            session.chargeHeap(-subscriptionHeapBytes(name));
+            subscriber.updateSubscriptionCounts();
         }
     }
 
@@ -365,7 +366,7 @@ public final class Channels {
     }
 
     private void removeSubscription(Subscriber subscriber, Kind kind, Name name) {
-        eventSubscriptionCount.addAndGet(mayMatchKeyspaceEvents(kind, name) ? -1 : 0);
+        keyspaceEventSubscriptions.addAndGet(mayMatchKeyspaceEvents(kind, name) ? -1 : 0);
         subscribersByName(kind).computeIfPresent(name, (same, set) -> {
             set.remove(subscriber);
             if (!set.isEmpty()) {
@@ -383,14 +384,15 @@ public final class Channels {
     private void updatePatternBytes(Name pattern, long sign) {
         var bytes = pattern.bytes();
         int star = Bytes.indexOf(bytes, (byte) '*');
-        patternBytes.addAndGet(sign * bytes.length);
-        bytesAfterStars.addAndGet(star < 0 ? 0 : sign * Math.max(0, bytes.length - star - COMPARED_BYTES_PER_STEP));
+        totalPatternBytes.addAndGet(sign * bytes.length);
+        patternBytesAfterWildcards.addAndGet(
+                star < 0 ? 0 : sign * Math.max(0, bytes.length - star - COMPARED_BYTES_PER_STEP));
     }
 
     /// The session's subscriptions, in the order in which they were made. On the session's event loop.
     List<Name> subscriptions(Session session, Kind kind) {
         var subscriber = subscriberOfSession.get(session);
-        return subscriber == null ? List.of() : List.copyOf(subscriber.namesOf(kind));
+        return subscriber == null ? List.of() : List.copyOf(subscriber.subscriptionsOf(kind));
     }
 
     /// Removes all subscriptions of the session without notifying it. On the session's event loop.
@@ -400,14 +402,14 @@ public final class Channels {
             return;
         }
         for (var kind : Kind.values()) {
-            for (var name : subscriber.namesOf(kind)) {
+            for (var name : subscriber.subscriptionsOf(kind)) {
                 removeSubscription(subscriber, kind, name);
-                session.chargeHeap(-heapBytes(name));
+                session.chargeHeap(-subscriptionHeapBytes(name));
             }
-            subscriber.namesOf(kind).clear();
+            subscriber.subscriptionsOf(kind).clear();
         }
         session.chargeHeap(-SUBSCRIBER_HEAP_BYTES);
-        subscriber.updateSessionCounts();
+        subscriber.updateSubscriptionCounts();
     }
 
     /// Ends all subscriptions to channels of slots that this node does not serve any more, and notifies the clients,
@@ -419,14 +421,14 @@ public final class Channels {
         subscribersByName(Kind.SHARD_CHANNEL).forEach((name, subscribers) -> {
             if (!isServed.test(name.slot())) {
                 for (var subscriber : subscribers) {
-                    subscriber.scheduleCheck(() -> unsubscribeFromLostSlots(subscriber));
+                    subscriber.scheduleSubscriptionCheck(() -> unsubscribeFromLostSlots(subscriber));
                 }
             }
         });
     }
 
     private void unsubscribeFromLostSlots(Subscriber subscriber) {
-        for (var name : List.copyOf(subscriber.namesOf(Kind.SHARD_CHANNEL))) {
+        for (var name : List.copyOf(subscriber.subscriptionsOf(Kind.SHARD_CHANNEL))) {
             if (!isSlotServed.test(name.slot())) {
                 endShardSubscription(subscriber, name);
             }
@@ -439,7 +441,7 @@ public final class Channels {
         var message = new RespWriter(ByteBufAllocator.DEFAULT);
         message.setProtocol(session.reply().protocol());
         message.push(3);
-        message.bulk(Kind.SHARD_CHANNEL.unsubscribeWord);
+        message.bulk(Kind.SHARD_CHANNEL.unsubscribeReplyType);
         message.bulk(name.bytes());
         message.integer(session.subscriptions().shardChannelCount());
         session.connection().push(Objects.requireNonNull(message.takeBuffer()));
@@ -457,7 +459,7 @@ public final class Channels {
         for (var kind : Kind.values()) {
             subscribersByName(kind).forEach((name, subscribers) -> {
                 try (var buffer = new NameBuffer()) {
-                    var bytes = buffer.of(name);
+                    var bytes = buffer.copyOf(name);
                     for (var subscriber : subscribers) {
                         if (!permission.allows(subscriber.session(), bytes, kind == Kind.PATTERN)) {
                             found.add(subscriber.session());
@@ -474,7 +476,7 @@ public final class Channels {
         var found = new ArrayList<Name>();
         try (var buffer = new NameBuffer()) {
             for (var name : subscribersByName(kind).keySet()) {
-                if (pattern == null || pattern.matches(buffer.of(name))) {
+                if (pattern == null || pattern.matches(buffer.copyOf(name))) {
                     found.add(name);
                 }
             }

@@ -38,7 +38,7 @@ final class DeliveryQueue {
     }
 
     /// Whether [#add(long, Runnable)] may soon have to wait for a message of this size.
-    boolean isNearlyFull(long bytes) {
+    boolean wouldBeOverHalfFull(long bytes) {
         return !isEmpty() && heapAccount.usedBytes() + bytes > BYTES_MAX / 2;
     }
 

@@ -21,7 +21,7 @@ final class Invalidation implements Mailbox.PushMessage {
 
     /// Replaces any number of invalidations if too many are queued: it says that all keys may have changed. It is also
     /// delivered to a client that is the target of a redirection.
-    static final Invalidation ALL_KEYS_ON_OVERFLOW = ofAllKeys().asRedirected();
+    static final Invalidation ALL_KEYS_ON_OVERFLOW = forAllKeys().asRedirected();
 
     private final byte[] resp3Header;
     private final byte[] resp2Header;
@@ -47,7 +47,7 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     /// For these keys.
-    static Invalidation of(Collection<byte[]> keys) {
+    static Invalidation forKeys(Collection<byte[]> keys) {
         var body = new ByteArrayOutputStream();
         body.writeBytes(ascii("*" + keys.size() + "\r\n"));
         for (var key : keys) {
@@ -60,17 +60,17 @@ final class Invalidation implements Mailbox.PushMessage {
     }
 
     /// For this key.
-    static Invalidation of(byte[] key) {
-        return of(List.of(key));
+    static Invalidation forKey(byte[] key) {
+        return forKeys(List.of(key));
     }
 
     /// For all keys.
-    static Invalidation ofAllKeys() {
+    static Invalidation forAllKeys() {
         return new Invalidation(RESP3_PUSH_HEADER, RESP2_MESSAGE_HEADER, new byte[0]);
     }
 
     /// For a session whose redirection target has disconnected.
-    static Invalidation brokenRedirect(long id) {
+    static Invalidation forBrokenRedirect(long id) {
         return new Invalidation(ascii(">2\r\n$21\r\ntracking-redir-broken\r\n"), new byte[0], ascii(":" + id + "\r\n"));
     }
 

@@ -29,16 +29,16 @@ public final class Invalidator {
     private static final int EVICTIONS_PER_KEY_MAX = 100;
 
     /// The heap limit for the names of keys that are changed together. Above it, clients are told to drop all keys.
-    private static final long NAMES_BYTES_MAX = Math.min(4 << 20, HeapBudget.COMMANDS.bytesMax() / 32);
+    private static final long KEY_NAMES_BYTES_MAX = Math.min(4 << 20, HeapBudget.COMMANDS.bytesMax() / 32);
 
     /// Fewer names are not charged, so that they are never dropped.
-    private static final long UNCHARGED_BYTES_MAX = 64 << 10;
+    private static final long UNACCOUNTED_BYTES_MAX = 64 << 10;
 
     /// The names are kept for broadcasts and for the current session, and each message copies them.
-    private static final int COPIES_OF_NAMES = 4;
+    private static final int COPIES_PER_KEY_NAME = 4;
 
     /// The approximate heap memory of a name, in addition to its bytes.
-    private static final int NAME_HEAP_BYTES = 64;
+    private static final int KEY_NAME_OVERHEAD_BYTES = 64;
 
     private final Tracking tracking;
     private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
@@ -46,26 +46,26 @@ public final class Invalidator {
     private final KeyPositions keyPositions = new KeyPositions();
     private List<Invalidation> currentSessionMessages = new ArrayList<>();
 
-    /// The messages for the blocked session that is being served. Above [#UNCHARGED_BYTES_MAX], a single invalidation
-    /// of all keys replaces them.
-    private final List<Invalidation> heldMessages = new ArrayList<>();
+    /// The messages for the blocked session that is being served. Above [#UNACCOUNTED_BYTES_MAX], a single
+    /// invalidation of all keys replaces them.
+    private final List<Invalidation> blockedSessionMessages = new ArrayList<>();
 
-    private long heldBytes;
+    private long blockedSessionBytes;
     private @Nullable Session servedBlockedSession;
 
     /// Keys changed since the last [#endBatch()], each with the session that changed it last; for changes without a
     /// session, with this thread's own marker.
-    private final TreeMap<byte[], Object> changedKeys = new TreeMap<>(Arrays::compareUnsigned);
+    private final TreeMap<byte[], Object> lastWriterByChangedKey = new TreeMap<>(Arrays::compareUnsigned);
 
     /// The sessions and markers that are values in `changedKeys`. May also contain some that were overwritten there.
     private final Set<Object> writingSessions = Collections.newSetFromMap(new IdentityHashMap<>());
 
-    /// The size of the messages about the keys in `changedKeys`. If it exceeds [#NAMES_BYTES_MAX], the names are
-    /// dropped.
+    /// The size of the messages about the keys in `changedKeys`. If it exceeds [#KEY_NAMES_BYTES_MAX], the names
+    /// are dropped.
     private long broadcastBytes;
 
     /// The size of the invalidations for the current session since its last reply. If it exceeds
-    /// [#NAMES_BYTES_MAX], a single invalidation of all keys replaces them.
+    /// [#KEY_NAMES_BYTES_MAX], a single invalidation of all keys replaces them.
     private long currentSessionBytes;
 
     private @Nullable Session currentSession;
@@ -95,7 +95,7 @@ public final class Invalidator {
         isReplying = false;
         var session = currentSession;
         if (!currentSessionMessages.isEmpty() && session != null) {
-            currentSessionMessages.forEach(message -> write(message, session));
+            currentSessionMessages.forEach(message -> appendToReply(message, session));
             currentSessionMessages = new ArrayList<>();
         }
         currentSessionBytes = 0;
@@ -109,27 +109,27 @@ public final class Invalidator {
     /// Called when the blocked session has its reply.
     public void releaseHeldMessages() {
         var to = Objects.requireNonNull(servedBlockedSession);
-        for (var message : heldMessages) {
+        for (var message : blockedSessionMessages) {
             to.mailbox().putOrSummarize(message, Invalidation.ALL_KEYS_ON_OVERFLOW);
         }
-        heldMessages.clear();
-        heldBytes = 0;
+        blockedSessionMessages.clear();
+        blockedSessionBytes = 0;
         servedBlockedSession = null;
     }
 
     /// Whether [#endBatch()] has something to send.
-    public boolean hasBroadcasts() {
+    public boolean hasPendingBroadcasts() {
         return broadcastBytes > 0;
     }
 
     /// Called after each batch of commands, and after each step of a background task that changes keys.
     public void endBatch() {
-        if (broadcastBytes > NAMES_BYTES_MAX) {
+        if (broadcastBytes > KEY_NAMES_BYTES_MAX) {
             broadcastAllKeysInvalid();
-        } else if (!changedKeys.isEmpty()) {
+        } else if (!lastWriterByChangedKey.isEmpty()) {
             broadcastChangedKeys();
         }
-        changedKeys.clear();
+        lastWriterByChangedKey.clear();
         if (!writingSessions.isEmpty()) {
             writingSessions.clear(); // which is slower than the check
         }
@@ -142,7 +142,7 @@ public final class Invalidator {
         writingSession = null;
     }
 
-    private static void write(Invalidation message, Session to) {
+    private static void appendToReply(Invalidation message, Session to) {
         var bytes = Unpooled.buffer(message.bytes() + 64);
         message.writeTo(bytes, to);
         var written = new byte[bytes.readableBytes()];
@@ -168,14 +168,14 @@ public final class Invalidator {
 
     /// Removes keys from the table if it has too many.
     void evictIfOverfull(int evictionsMax) {
-        for (int i = 0; i < evictionsMax && tracking.isOverfull(); i++) {
+        for (int i = 0; i < evictionsMax && tracking.isTableOverLimit(); i++) {
             if (!tracking.table().removeRandomKey(removedReaderIds)) {
                 return;
             }
             notifyReaders(
                     removedReaderIds.evictedKey == null
-                            ? Invalidation.ofAllKeys()
-                            : Invalidation.of(removedReaderIds.evictedKey),
+                            ? Invalidation.forAllKeys()
+                            : Invalidation.forKey(removedReaderIds.evictedKey),
                     null);
         }
     }
@@ -186,11 +186,11 @@ public final class Invalidator {
             onLongKeyChanged(key);
             return;
         }
-        if (tracking.prefixCount() > 0 && broadcastBytes <= NAMES_BYTES_MAX) {
-            noteForBroadcast(key);
+        if (tracking.prefixCount() > 0 && broadcastBytes <= KEY_NAMES_BYTES_MAX) {
+            queueForBroadcast(key);
         }
         if (tracking.table().remove(key, removedReaderIds)) {
-            notifyReaders(Invalidation.of(key.toBytes()), writingSession);
+            notifyReaders(Invalidation.forKey(key.toBytes()), writingSession);
         }
     }
 
@@ -198,13 +198,13 @@ public final class Invalidator {
     /// clients that may have cached the key are told to drop all keys instead.
     private void onLongKeyChanged(Slice key) {
         if (tracking.table().remove(key, removedReaderIds)) {
-            notifyReaders(Invalidation.ofAllKeys(), writingSession);
+            notifyReaders(Invalidation.forAllKeys(), writingSession);
         }
         tracking.prefixes().forEachMatching(key, prefix -> {
             for (var tracker : prefix.sessions()) {
                 var mode = tracker.subscriptions().tracking();
                 if (mode != null && !(mode.isNoLoop() && tracker == writingSession)) {
-                    notifyTracker(tracker, mode, Invalidation.ofAllKeys());
+                    sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
                 }
             }
         });
@@ -212,30 +212,31 @@ public final class Invalidator {
 
     /// Records a changed key for the broadcast at the end of the batch. Its size counts once for each matching prefix,
     /// because each prefix gets its own message.
-    private void noteForBroadcast(Slice key) {
+    private void queueForBroadcast(Slice key) {
         int messages = tracking.prefixes().forEachMatching(key, _ -> {});
         if (messages == 0) {
             return;
         }
         Object by = writingSession == null ? this : writingSession;
         writingSessions.add(by);
-        if (changedKeys.put(key.toBytes(), by) == null) {
-            broadcastBytes = chargeHeapForNames(broadcastBytes + (long) messages * (key.length() + NAME_HEAP_BYTES));
-            if (broadcastBytes > NAMES_BYTES_MAX) {
-                changedKeys.clear();
+        if (lastWriterByChangedKey.put(key.toBytes(), by) == null) {
+            broadcastBytes =
+                    reserveHeapForKeyNames(broadcastBytes + (long) messages * (key.length() + KEY_NAME_OVERHEAD_BYTES));
+            if (broadcastBytes > KEY_NAMES_BYTES_MAX) {
+                lastWriterByChangedKey.clear();
             }
         }
     }
 
     /// Charges the heap for names of this total size, until the end of the batch.
     ///
-    /// @return the size, or more than [#NAMES_BYTES_MAX] if the heap has no room
-    private long chargeHeapForNames(long bytes) {
-        if (bytes <= UNCHARGED_BYTES_MAX || bytes > NAMES_BYTES_MAX) {
+    /// @return the size, or more than [#KEY_NAMES_BYTES_MAX] if the heap has no room
+    private long reserveHeapForKeyNames(long bytes) {
+        if (bytes <= UNACCOUNTED_BYTES_MAX || bytes > KEY_NAMES_BYTES_MAX) {
             return bytes;
         }
-        long missingBytes = COPIES_OF_NAMES * bytes - heapAccount.usedBytes();
-        return missingBytes <= 0 || heapAccount.tryCharge(missingBytes) ? bytes : NAMES_BYTES_MAX + 1;
+        long missingBytes = COPIES_PER_KEY_NAME * bytes - heapAccount.usedBytes();
+        return missingBytes <= 0 || heapAccount.tryCharge(missingBytes) ? bytes : KEY_NAMES_BYTES_MAX + 1;
     }
 
     private void notifyReaders(Invalidation message, @Nullable Session writer) {
@@ -243,7 +244,7 @@ public final class Invalidator {
             var tracker = tracking.sessions().find(removedReaderIds.ids[i]);
             var mode = tracker == null ? null : tracker.subscriptions().tracking();
             if (tracker != null && mode != null && !mode.isBroadcast() && !(mode.isNoLoop() && tracker == writer)) {
-                notifyTracker(tracker, mode, message);
+                sendToClientOrRedirect(tracker, mode, message);
             }
         }
     }
@@ -254,7 +255,7 @@ public final class Invalidator {
         for (var tracker : tracking.trackingSessions()) {
             var mode = tracker.subscriptions().tracking();
             if (mode != null) {
-                notifyTracker(tracker, mode, Invalidation.ofAllKeys());
+                sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
             }
         }
     }
@@ -263,7 +264,7 @@ public final class Invalidator {
         for (var tracker : tracking.trackingSessions()) {
             var mode = tracker.subscriptions().tracking();
             if (mode != null && mode.isBroadcast()) {
-                notifyTracker(tracker, mode, Invalidation.ofAllKeys());
+                sendToClientOrRedirect(tracker, mode, Invalidation.forAllKeys());
             }
         }
     }
@@ -271,38 +272,39 @@ public final class Invalidator {
     private void broadcastChangedKeys() {
         for (var prefix : tracking.prefixes().all()) {
             var keys = new ArrayList<byte[]>();
-            for (var key : changedKeys.tailMap(prefix.bytes()).keySet()) {
+            for (var key : lastWriterByChangedKey.tailMap(prefix.bytes()).keySet()) {
                 if (!prefix.isPrefixOf(key)) {
                     break;
                 }
                 keys.add(key);
             }
             if (!keys.isEmpty()) {
-                var message = Invalidation.of(keys);
+                var message = Invalidation.forKeys(keys);
                 for (var tracker : prefix.sessions()) {
-                    notifyOfBroadcast(keys, message, tracker);
+                    sendBroadcastTo(keys, message, tracker);
                 }
             }
         }
     }
 
-    private void notifyOfBroadcast(List<byte[]> keys, Invalidation fullMessage, Session tracker) {
+    private void sendBroadcastTo(List<byte[]> keys, Invalidation fullMessage, Session tracker) {
         var mode = tracker.subscriptions().tracking();
         if (mode == null) {
             return;
         }
         if (!mode.isNoLoop() || !writingSessions.contains(tracker)) {
-            notifyTracker(tracker, mode, fullMessage);
+            sendToClientOrRedirect(tracker, mode, fullMessage);
             return;
         }
-        var changedByOthers =
-                keys.stream().filter(key -> changedKeys.get(key) != tracker).toList();
+        var changedByOthers = keys.stream()
+                .filter(key -> lastWriterByChangedKey.get(key) != tracker)
+                .toList();
         if (!changedByOthers.isEmpty()) {
-            notifyTracker(tracker, mode, Invalidation.of(changedByOthers));
+            sendToClientOrRedirect(tracker, mode, Invalidation.forKeys(changedByOthers));
         }
     }
 
-    private void notifyTracker(Session tracker, KeyTracking mode, Invalidation message) {
+    private void sendToClientOrRedirect(Session tracker, KeyTracking mode, Invalidation message) {
         if (mode.redirectClientId() == 0) {
             send(tracker, message);
             return;
@@ -310,7 +312,7 @@ public final class Invalidator {
         var other = tracking.sessions().find(mode.redirectClientId());
         if (other == null) {
             mode.markRedirectBroken();
-            send(tracker, Invalidation.brokenRedirect(mode.redirectClientId()));
+            send(tracker, Invalidation.forBrokenRedirect(mode.redirectClientId()));
         } else {
             send(other, message.asRedirected());
         }
@@ -323,25 +325,25 @@ public final class Invalidator {
             to.mailbox().putOrSummarize(message, Invalidation.ALL_KEYS_ON_OVERFLOW);
         } else if (isReplying) {
             holdUntilCommandEnds(message);
-        } else if (currentSessionBytes <= NAMES_BYTES_MAX) {
-            currentSessionBytes += message.bytes() + NAME_HEAP_BYTES;
-            write(currentSessionBytes <= NAMES_BYTES_MAX ? message : Invalidation.ALL_KEYS_ON_OVERFLOW, to);
+        } else if (currentSessionBytes <= KEY_NAMES_BYTES_MAX) {
+            currentSessionBytes += message.bytes() + KEY_NAME_OVERHEAD_BYTES;
+            appendToReply(currentSessionBytes <= KEY_NAMES_BYTES_MAX ? message : Invalidation.ALL_KEYS_ON_OVERFLOW, to);
         }
     }
 
     private void holdForBlockedSession(Invalidation message) {
-        heldBytes += message.bytes() + NAME_HEAP_BYTES;
-        if (heldBytes <= UNCHARGED_BYTES_MAX) {
-            heldMessages.add(message);
+        blockedSessionBytes += message.bytes() + KEY_NAME_OVERHEAD_BYTES;
+        if (blockedSessionBytes <= UNACCOUNTED_BYTES_MAX) {
+            blockedSessionMessages.add(message);
         } else {
-            heldMessages.clear();
-            heldMessages.add(Invalidation.ALL_KEYS_ON_OVERFLOW);
+            blockedSessionMessages.clear();
+            blockedSessionMessages.add(Invalidation.ALL_KEYS_ON_OVERFLOW);
         }
     }
 
     private void holdUntilCommandEnds(Invalidation message) {
-        currentSessionBytes = chargeHeapForNames(currentSessionBytes + message.bytes() + NAME_HEAP_BYTES);
-        if (currentSessionBytes <= NAMES_BYTES_MAX) {
+        currentSessionBytes = reserveHeapForKeyNames(currentSessionBytes + message.bytes() + KEY_NAME_OVERHEAD_BYTES);
+        if (currentSessionBytes <= KEY_NAMES_BYTES_MAX) {
             currentSessionMessages.add(message);
         } else {
             currentSessionMessages.clear();

@@ -6,13 +6,13 @@ enum Kind {
     PATTERN("psubscribe", "punsubscribe", "pmessage"),
     SHARD_CHANNEL("ssubscribe", "sunsubscribe", "smessage");
 
-    final String subscribeWord;
-    final String unsubscribeWord;
-    final String messageWord;
+    final String subscribeReplyType;
+    final String unsubscribeReplyType;
+    final String messageType;
 
-    Kind(String subscribeWord, String unsubscribeWord, String messageWord) {
-        this.subscribeWord = subscribeWord;
-        this.unsubscribeWord = unsubscribeWord;
-        this.messageWord = messageWord;
+    Kind(String subscribeReplyType, String unsubscribeReplyType, String messageType) {
+        this.subscribeReplyType = subscribeReplyType;
+        this.unsubscribeReplyType = unsubscribeReplyType;
+        this.messageType = messageType;
     }
 }

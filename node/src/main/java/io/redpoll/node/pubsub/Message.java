@@ -15,7 +15,7 @@ final class Message {
     /// For each kind, the bytes before the names. The first byte is left out, because the two protocols differ in it.
     private static final byte[][] PREFIX_BY_KIND = Stream.of(Kind.values())
             .map(kind ->
-                    (kind == Kind.PATTERN ? 4 : 3) + "\r\n$" + kind.messageWord.length() + "\r\n" + kind.messageWord)
+                    (kind == Kind.PATTERN ? 4 : 3) + "\r\n$" + kind.messageType.length() + "\r\n" + kind.messageType)
             .map(start -> ascii(start + "\r\n"))
             .toArray(byte[][]::new);
 

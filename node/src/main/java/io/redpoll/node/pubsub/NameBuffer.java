@@ -11,7 +11,7 @@ final class NameBuffer implements AutoCloseable {
     private final Slice view = new Slice();
 
     /// Returns a copy that is valid until the next call.
-    Slice of(Name name) {
+    Slice copyOf(Name name) {
         buffer.clear().writeBytes(name.bytes());
         return view.point(buffer.memoryAddress(), name.bytes().length);
     }

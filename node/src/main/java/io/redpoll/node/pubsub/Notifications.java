@@ -9,7 +9,7 @@ import io.redpoll.node.store.Event;
 public final class Notifications {
     private final Channels channels;
     private volatile EventClasses enabledClasses = EventClasses.NONE;
-    private volatile boolean isOn;
+    private volatile boolean isEnabled;
 
     public Notifications(Channels channels) {
         this.channels = channels;
@@ -18,33 +18,33 @@ public final class Notifications {
     /// Sets the classes of events that are published.
     public void setEnabledClasses(EventClasses chosen) {
         enabledClasses = chosen;
-        isOn = chosen.has(EventClass.KEYSPACE) || chosen.has(EventClass.KEYEVENT);
+        isEnabled = chosen.has(EventClass.KEYSPACE) || chosen.has(EventClass.KEYEVENT);
     }
 
     /// Whether any event may be published.
-    public boolean isOn() {
-        return isOn;
+    public boolean isEnabled() {
+        return isEnabled;
     }
 
     /// Estimates the work of comparing all patterns with the channels to which a command publishes, itself or by the
     /// events of its keys, in the steps of [Call#expectWork(long)]. Delivering the events counts from the second
     /// key on.
-    public long matchingSteps(Call call) {
+    public long patternMatchingCost(Call call) {
         var command = call.command();
-        if (channels.patternCount() == 0 && channels.eventSubscriptionCount() == 0) {
+        if (channels.patternCount() == 0 && channels.keyspaceEventSubscriptions() == 0) {
             return 0;
         }
         if (command.originalName().equals("publish")) {
-            return channels.matchingSteps(call.at(1)) + channels.queueWaitSteps(call.argumentBytesFrom(1));
+            return channels.patternMatchingCost(call.at(1)) + channels.queueWaitCost(call.argumentBytesFrom(1));
         }
         long steps = 0;
-        if (isOn && command.hasKeys() && (command.isWrite || shouldPublish(Event.KEYMISS))) {
-            steps = channels.queueWaitSteps(0);
+        if (isEnabled && command.hasKeys() && (command.isWrite || shouldPublish(Event.KEYMISS))) {
+            steps = channels.queueWaitCost(0);
             var keys = call.keyPositions();
             command.findKeys(call, keys);
-            steps += Math.max(0, keys.count() - 1L) * channels.eventSubscriptionCount();
+            steps += Math.max(0, keys.count() - 1L) * channels.keyspaceEventSubscriptions();
             for (int i = 0; i < keys.count(); i++) {
-                steps += channels.matchingSteps(call.at(keys.positionOf(i)));
+                steps += channels.patternMatchingCost(call.at(keys.positionOf(i)));
             }
         }
         return steps;

@@ -30,7 +30,7 @@ public final class Notifier {
 
     private final Notifications notifications;
     private final RespWriter channelNameBuffer = new RespWriter(ByteBufAllocator.DEFAULT);
-    private final Slice channel = new Slice();
+    private final Slice channelName = new Slice();
 
     public Notifier(Notifications notifications) {
         this.notifications = notifications;
@@ -38,8 +38,8 @@ public final class Notifier {
 
     /// Publishes a keyspace event, if its kind is enabled.
     ///
-    /// @param isWorkAnnounced whether the command has announced [the work][Notifications#matchingSteps], and so
-    ///     has left the event loop if there are many patterns
+    /// @param isWorkAnnounced whether the command has announced [the work][Notifications#patternMatchingCost], and
+    ///     so has left the event loop if there are many patterns
     public void publishEvent(int database, Slice key, Event event, boolean isWorkAnnounced) {
         if (!notifications.shouldPublish(event) || key.length() > KEY_BYTES_MAX) {
             return;
@@ -57,11 +57,11 @@ public final class Notifier {
         channelNameBuffer.truncate(0);
         channelNameBuffer.rawBytes((prefix + database + "__:").getBytes(StandardCharsets.US_ASCII));
         channelNameBuffer.raw(suffix.address(), suffix.length());
-        channel.point(channelNameBuffer.address(), channelNameBuffer.size());
+        channelName.point(channelNameBuffer.address(), channelNameBuffer.size());
         if (isWorkAnnounced) {
-            notifications.channels().publish(channel, message);
+            notifications.channels().publish(channelName, message);
         } else {
-            notifications.channels().publishWithoutWaiting(channel, message);
+            notifications.channels().publishWithoutWaiting(channelName, message);
         }
     }
 

@@ -12,7 +12,7 @@ import java.util.concurrent.ConcurrentHashMap;
 /// A prefix of keys, with the sessions that want to be notified of all keys that begin with it.
 final class Prefix {
     /// More bytes are compared in bulk, which may allocate.
-    private static final int BYTEWISE_COMPARE_MAX = 64;
+    private static final int BYTEWISE_COMPARE_LENGTH_MAX = 64;
 
     private final byte[] bytes;
     private final Set<Session> sessions = new ShrinkingSet<>(ConcurrentHashMap::newKeySet);
@@ -33,9 +33,9 @@ final class Prefix {
     /// The number of leading bytes that the key and this prefix have in common.
     ///
     /// @param knownEqualBytes the number of leading bytes that are already known to be equal
-    int commonLength(Slice key, int knownEqualBytes) {
+    int commonPrefixLength(Slice key, int knownEqualBytes) {
         int most = Math.min(key.length(), bytes.length);
-        if (most - knownEqualBytes > BYTEWISE_COMPARE_MAX) {
+        if (most - knownEqualBytes > BYTEWISE_COMPARE_LENGTH_MAX) {
             long at = MemorySegment.mismatch(
                     Memory.segment(key.address(), most),
                     knownEqualBytes,

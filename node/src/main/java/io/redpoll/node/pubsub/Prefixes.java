@@ -31,12 +31,12 @@ final class Prefixes {
         this.bytesSharedWithPrevious = bytesSharedWithPrevious;
         nextBranchIndex = new int[bytesSharedWithPrevious.length];
         for (int i = bytesSharedWithPrevious.length - 1; i >= 0; i--) {
-            nextBranchIndex[i] = firstIndexSharingLess(i + 1, bytesSharedWithPrevious[i]);
+            nextBranchIndex[i] = findBranchIndex(i + 1, bytesSharedWithPrevious[i]);
         }
     }
 
     /// The first index from `start` on whose prefix shares fewer bytes than `count` with the one before.
-    private int firstIndexSharingLess(int start, int count) {
+    private int findBranchIndex(int start, int count) {
         int at = start;
         while (at < bytesSharedWithPrevious.length && bytesSharedWithPrevious[at] >= count) {
             at = nextBranchIndex[at];
@@ -95,9 +95,9 @@ final class Prefixes {
         // A skipped prefix differs from the key at the same byte as the one before.
         for (int i = 0;
                 i < bytesSharedWithPrevious.length && bytesSharedWithPrevious[i] == same;
-                i = firstIndexSharingLess(i + 1, same + 1)) {
+                i = findBranchIndex(i + 1, same + 1)) {
             var prefix = sortedPrefixes.get(i);
-            same = prefix.commonLength(key, same);
+            same = prefix.commonPrefixLength(key, same);
             if (same == prefix.bytes().length) {
                 action.accept(prefix);
                 found++;

@@ -68,11 +68,11 @@ public final class PubSubCommands implements Family {
         for (int i = 1; i < call.count(); i++) {
             var name = Name.of(call.at(i));
             channels.subscribe(call.session(), kind, name);
-            confirm(call, kind, kind.subscribeWord, name);
+            replyWithConfirmation(call, kind, kind.subscribeReplyType, name);
         }
     }
 
-    private static void confirm(Call call, Kind kind, String word, Name name) {
+    private static void replyWithConfirmation(Call call, Kind kind, String word, Name name) {
         var reply = call.reply();
         reply.push(3);
         reply.bulk(word);
@@ -118,7 +118,7 @@ public final class PubSubCommands implements Family {
         }
         if (all.isEmpty()) {
             call.reply().push(3);
-            call.reply().bulk(kind.unsubscribeWord);
+            call.reply().bulk(kind.unsubscribeReplyType);
             call.reply().nil();
             call.reply().integer(subscriptionCount(call.session(), kind));
         }
@@ -126,7 +126,7 @@ public final class PubSubCommands implements Family {
 
     private void unsubscribe(Call call, Kind kind, Name name) {
         channels.unsubscribe(call.session(), kind, name);
-        confirm(call, kind, kind.unsubscribeWord, name);
+        replyWithConfirmation(call, kind, kind.unsubscribeReplyType, name);
     }
 
     final Command publish = runs("publish channel message", PUBSUB, LOADING, STALE, FAST, MAY_REPLICATE)
@@ -136,15 +136,15 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void publish(Call call) {
-        call.expectWork(channels.matchingSteps(call.at(1)) + channels.queueWaitSteps(call.argumentBytesFrom(1)));
-        reserveHeapForCopies(call);
+        call.expectWork(channels.patternMatchingCost(call.at(1)) + channels.queueWaitCost(call.argumentBytesFrom(1)));
+        reserveHeapForMessageCopies(call);
         int receivers = channels.publish(call.at(1), call.at(2));
         broadcast.sendToCluster(call.at(1), call.at(2));
         call.reply().integer(receivers);
     }
 
     /// A message is copied to the heap for subscribers, for other nodes, and for replicas that speak RESP.
-    private static void reserveHeapForCopies(Call call) {
+    private static void reserveHeapForMessageCopies(Call call) {
         long bytes = 3L * Math.min(call.at(2).length(), Channels.MESSAGE_BYTES_MAX);
         if (!call.cannotBeRefused()) {
             call.memory().reserveHeap(bytes);
@@ -162,8 +162,8 @@ public final class PubSubCommands implements Family {
 
     /// Replies with the number of clients of this node that got the message.
     void spublish(Call call) {
-        call.expectWork(channels.queueWaitSteps(call.argumentBytesFrom(1)));
-        reserveHeapForCopies(call);
+        call.expectWork(channels.queueWaitCost(call.argumentBytesFrom(1)));
+        reserveHeapForMessageCopies(call);
         int receivers = channels.publishInShard(call.at(1), call.at(2));
         broadcast.sendToShard(call.at(1), call.at(2));
         call.reply().integer(receivers);

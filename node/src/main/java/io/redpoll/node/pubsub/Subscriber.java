@@ -19,7 +19,7 @@ final class Subscriber {
     private final Session session;
     private final LongSupplier unsentBytesMax;
     private final Map<Kind, Set<Name>> subscriptions = new EnumMap<>(Kind.class);
-    private final AtomicBoolean isCheckPending = new AtomicBoolean();
+    private final AtomicBoolean isSubscriptionCheckPending = new AtomicBoolean();
 
     /// @param unsentBytesMax a client with more unread output is disconnected
     Subscriber(Session session, LongSupplier unsentBytesMax) {
@@ -35,25 +35,25 @@ final class Subscriber {
     }
 
     /// The session's subscriptions of one kind. Only the session's event loop may change them.
-    Set<Name> namesOf(Kind kind) {
+    Set<Name> subscriptionsOf(Kind kind) {
         return subscriptions.getOrDefault(kind, Set.of());
     }
 
     /// Updates the session's number of subscriptions.
-    void updateSessionCounts() {
+    void updateSubscriptionCounts() {
         session.subscriptions()
                 .setCounts(
-                        namesOf(Kind.CHANNEL).size(),
-                        namesOf(Kind.PATTERN).size(),
-                        namesOf(Kind.SHARD_CHANNEL).size());
+                        subscriptionsOf(Kind.CHANNEL).size(),
+                        subscriptionsOf(Kind.PATTERN).size(),
+                        subscriptionsOf(Kind.SHARD_CHANNEL).size());
     }
 
     /// Runs a check of the subscriptions on the session's event loop. Does nothing if one is pending, so that tasks
     /// cannot pile up while that loop is busy. Safe for any thread.
-    void scheduleCheck(Runnable check) {
-        if (isCheckPending.compareAndSet(false, true)) {
+    void scheduleSubscriptionCheck(Runnable check) {
+        if (isSubscriptionCheckPending.compareAndSet(false, true)) {
             session.connection().execute(() -> {
-                isCheckPending.set(false);
+                isSubscriptionCheckPending.set(false);
                 check.run();
             });
         }
@@ -88,7 +88,7 @@ final class Subscriber {
 
         @Override
         public void writeTo(ByteBuf out, Session to) {
-            if (subscriber.namesOf(kind).contains(subscribed)) {
+            if (subscriber.subscriptionsOf(kind).contains(subscribed)) {
                 message.writeTo(out, to.reply().protocol(), kind, subscribed);
             }
         }

@@ -15,16 +15,16 @@ import org.jspecify.annotations.Nullable;
 
 /// Client-side caching: which clients track keys, and which keys they may have cached. Safe for any thread.
 ///
-/// If no client uses tracking, [#isOn()] is a single load and the table is empty. Keys are added and removed under
-/// their slot's lock, so that no change can happen between a read and the entry for it.
+/// If no client uses tracking, [#hasTrackingClients()] is a single load and the table is empty. Keys are added and
+/// removed under their slot's lock, so that no change can happen between a read and the entry for it.
 public final class Tracking {
     private static final int INLINE_EVICTIONS_MAX = 1000;
 
     /// The table counts towards `maxmemory`, and may take an eighth of it.
-    private static final int MAXMEMORY_DIVISOR = 8;
+    private static final int MEMORY_SHARE_DIVISOR = 8;
 
     /// So much of the table stays even near the memory ceiling.
-    private static final int ALWAYS_ALLOWED_BYTES = 1 << 20;
+    private static final int TABLE_BUDGET_BYTES_MIN = 1 << 20;
 
     /// The limit for all clients together, because each changed key is compared with all prefixes.
     static final int PREFIXES_MAX = 2048;
@@ -39,7 +39,7 @@ public final class Tracking {
     private final AtomicBoolean isShrinking = new AtomicBoolean();
     private final Set<Session> trackingSessions = ConcurrentHashMap.newKeySet();
     private final Set<Session> sessionsWithDisconnectHook = ConcurrentHashMap.newKeySet();
-    private volatile boolean isOn;
+    private volatile boolean hasTrackingClients;
     private volatile Prefixes prefixes = Prefixes.NONE;
 
     /// @param keysMax `tracking-table-max-keys`; 0 for no limit
@@ -52,17 +52,17 @@ public final class Tracking {
     }
 
     /// Whether any client uses tracking.
-    public boolean isOn() {
-        return isOn;
+    public boolean hasTrackingClients() {
+        return hasTrackingClients;
     }
 
     /// Switches tracking on for a session, or changes its mode. Called on the session's event loop.
     ///
     /// @throws CommandException if the clients use too much memory and this client uses the most, or if there are
     ///     too many prefixes
-    synchronized void begin(Session session, KeyTracking mode) {
+    synchronized void enableFor(Session session, KeyTracking mode) {
         if (prefixCount() + mode.prefixes().size() > PREFIXES_MAX) {
-            throw tooManyPrefixes();
+            throw tooManyPrefixesError();
         }
         session.chargeHeap(heapBytes(mode) - heapBytes(session.subscriptions().tracking()));
         if (sessionsWithDisconnectHook.add(session)) {
@@ -76,10 +76,10 @@ public final class Tracking {
         for (var prefix : mode.prefixes()) {
             prefixes = prefixes.withSessionAdded(prefix, session);
         }
-        isOn = true;
+        hasTrackingClients = true;
     }
 
-    static CommandException tooManyPrefixes() {
+    static CommandException tooManyPrefixesError() {
         return CommandException.error("a client can have at most " + PREFIXES_MAX + " prefixes");
     }
 
@@ -101,7 +101,7 @@ public final class Tracking {
         }
         prefixes = prefixes.withSessionRemoved(session);
         if (trackingSessions.isEmpty()) {
-            isOn = false;
+            hasTrackingClients = false;
             clearTable();
         }
     }
@@ -133,20 +133,20 @@ public final class Tracking {
     }
 
     /// Whether the table has too many keys, or takes too much memory.
-    boolean isOverfull() {
+    boolean isTableOverLimit() {
         long max = keysMax.getAsLong();
-        long bytesMax = maxmemory.getAsLong() / MAXMEMORY_DIVISOR;
+        long bytesMax = maxmemory.getAsLong() / MEMORY_SHARE_DIVISOR;
         return (max > 0 && table.keyCount() > max)
                 || (bytesMax > 0 && table.memoryBytes() > bytesMax)
-                || isTooLargeForCeiling();
+                || isTableOverMemoryBudget();
     }
 
     /// Reads fill the table, and they are not refused at the memory ceiling.
-    private boolean isTooLargeForCeiling() {
+    private boolean isTableOverMemoryBudget() {
         var ceiling = MemoryCeiling.PROCESS;
         return ceiling.bytes() > 0
-                && table.memoryBytes() > ALWAYS_ALLOWED_BYTES
-                && (table.memoryBytes() > ceiling.bytes() / MAXMEMORY_DIVISOR
+                && table.memoryBytes() > TABLE_BUDGET_BYTES_MIN
+                && (table.memoryBytes() > ceiling.bytes() / MEMORY_SHARE_DIVISOR
                         || ceiling.isNearCeiling()
                         || ceiling.availableBytes() == 0);
     }
@@ -160,7 +160,7 @@ public final class Tracking {
     /// the rest.
     public void evictToLimit() {
         new Invalidator(this).evictIfOverfull(INLINE_EVICTIONS_MAX);
-        if (isOverfull() && isShrinking.compareAndSet(false, true)) {
+        if (isTableOverLimit() && isShrinking.compareAndSet(false, true)) {
             Thread.startVirtualThread(() -> {
                 try {
                     new Invalidator(this).evictIfOverfull(Integer.MAX_VALUE);
@@ -176,8 +176,8 @@ public final class Tracking {
     }
 
     /// Number of pairs of a key and a session that may have cached it.
-    public long itemCount() {
-        return table.itemCount();
+    public long keySessionPairCount() {
+        return table.keySessionPairCount();
     }
 
     public int prefixCount() {

@@ -58,7 +58,7 @@ public final class TrackingCommands implements Family {
         if (call.at(2).is("OFF")) {
             tracking.disableFor(call.session());
         } else if (call.at(2).is("ON")) {
-            tracking.begin(
+            tracking.enableFor(
                     call.session(),
                     wanted.toTrackingMode(call.session().subscriptions().tracking()));
         } else {
@@ -188,7 +188,7 @@ public final class TrackingCommands implements Family {
                 isNoLoop = true;
             } else if (options.is("PREFIX") && options.hasMore(1)) {
                 if (prefixes.size() == Tracking.PREFIXES_MAX) {
-                    throw Tracking.tooManyPrefixes();
+                    throw Tracking.tooManyPrefixesError();
                 }
                 prefixes.add(options.value().toBytes());
             } else {
@@ -239,7 +239,7 @@ public final class TrackingCommands implements Family {
             return List.copyOf(all);
         }
 
-        private static String text(byte[] prefix) {
+        private static String prefixAsString(byte[] prefix) {
             return new String(prefix, StandardCharsets.UTF_8);
         }
 
@@ -250,8 +250,9 @@ public final class TrackingCommands implements Family {
             for (var other : Arrays.asList(others.floor(EMPTY_PREFIX), others.floor(prefix), others.ceiling(prefix))) {
                 int shared = other == null ? 0 : Math.min(prefix.length, other.length);
                 if (other != null && Arrays.equals(prefix, 0, shared, other, 0, shared)) {
-                    throw error("Prefix '" + text(prefix) + "' overlaps with " + othersDescription + " prefix '"
-                            + text(other) + "'. Prefixes for a single client must not overlap.");
+                    throw error(
+                            "Prefix '" + prefixAsString(prefix) + "' overlaps with " + othersDescription + " prefix '"
+                                    + prefixAsString(other) + "'. Prefixes for a single client must not overlap.");
                 }
             }
         }

@@ -43,8 +43,8 @@ final class TrackingTable {
     private final LongPredicate isConnected;
     private final Part[] parts = new Part[PART_COUNT];
     private final AtomicLong keyCount = new AtomicLong();
-    private final AtomicLong itemCount = new AtomicLong();
-    private final AtomicLong blockBytes = new AtomicLong();
+    private final AtomicLong keySessionPairCount = new AtomicLong();
+    private final AtomicLong allocatedBytes = new AtomicLong();
     private final Object slabCacheLock = new Object();
     private @Nullable SlabCache slabCache;
 
@@ -107,7 +107,7 @@ final class TrackingTable {
                 for (int head = 0; head < heads.length; head++) {
                     freeChain(heads.get(head));
                 }
-                freeHeads(heads);
+                freeBuckets(heads);
             }
             releaseCachedBlocks();
         };
@@ -129,7 +129,7 @@ final class TrackingTable {
         }
     }
 
-    private long moveIfEvacuated(long block, long bytes, Evacuation evacuation) {
+    private long relocateIfDefragmenting(long block, long bytes, Evacuation evacuation) {
         if (!evacuation.shouldMove(block)) {
             return block;
         }
@@ -153,17 +153,17 @@ final class TrackingTable {
     }
 
     /// Number of pairs of a key and a session.
-    long itemCount() {
-        return itemCount.get();
+    long keySessionPairCount() {
+        return keySessionPairCount.get();
     }
 
     /// The off-heap memory of the table, including keys that [#clear()] has not freed yet.
     long memoryBytes() {
-        return blockBytes.get();
+        return allocatedBytes.get();
     }
 
     private long allocate(long bytes) {
-        blockBytes.addAndGet(bytes);
+        allocatedBytes.addAndGet(bytes);
         synchronized (slabCacheLock) {
             var cache = slabCache;
             if (cache == null) {
@@ -179,19 +179,19 @@ final class TrackingTable {
     }
 
     private void free(long block, long bytes) {
-        blockBytes.addAndGet(-bytes);
+        allocatedBytes.addAndGet(-bytes);
         synchronized (slabCacheLock) {
             Objects.requireNonNull(slabCache).free(block, bytes);
         }
     }
 
-    private Heads allocateHeads(int length) {
+    private Heads allocateBuckets(int length) {
         long address = allocate(8L * length);
         Memory.fill(address, 8L * length, (byte) 0);
         return new Heads(address, length);
     }
 
-    private void freeHeads(Heads heads) {
+    private void freeBuckets(Heads heads) {
         if (heads.length > 0) {
             free(heads.address, 8L * heads.length);
         }
@@ -217,7 +217,7 @@ final class TrackingTable {
         return entry + IDS_OFFSET + 8L * Memory.getInt(entry + ID_CAPACITY_OFFSET);
     }
 
-    private static boolean hasKey(long entry, Slice key) {
+    private static boolean entryMatchesKey(long entry, Slice key) {
         return Memory.getLong(entry + HASH_OFFSET) == key.hash()
                 && Memory.getInt(entry + KEY_LENGTH_OFFSET) == key.length()
                 && Memory.equal(keyAddressOf(entry), key.address(), storedKeyBytes(key.length()));
@@ -239,43 +239,43 @@ final class TrackingTable {
 
     /// A part of the table, guarded by its own monitor.
     private final class Part {
-        private Heads heads = Heads.NONE;
+        private Heads buckets = Heads.NONE;
         private int entryCount;
         private int sessionIdCount;
 
         private int bucketOf(long hash) {
-            return (int) (hash >>> 20) & (heads.length - 1);
+            return (int) (hash >>> 20) & (buckets.length - 1);
         }
 
         synchronized void add(Slice key, long sessionId) {
             if (entryCount == 0) {
-                heads = allocateHeads(BUCKETS_MIN);
+                buckets = allocateBuckets(BUCKETS_MIN);
             }
             int head = bucketOf(key.hash());
             long before = 0;
-            for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
-                if (hasKey(entry, key)) {
+            for (long entry = buckets.get(head); entry != 0; entry = Memory.getLong(entry)) {
+                if (entryMatchesKey(entry, key)) {
                     addSessionToEntry(entry, before, head, sessionId);
                     return;
                 }
                 before = entry;
             }
-            if (entryCount == heads.length) {
-                doubleBuckets();
+            if (entryCount == buckets.length) {
+                doubleBucketCount();
                 head = bucketOf(key.hash());
             }
             long entry = allocate(entryBytesFor(1, key.length()));
-            Memory.putLong(entry, heads.get(head));
+            Memory.putLong(entry, buckets.get(head));
             Memory.putLong(entry + HASH_OFFSET, key.hash());
             Memory.putInt(entry + KEY_LENGTH_OFFSET, key.length());
             Memory.putInt(entry + ID_COUNT_OFFSET, 1);
             Memory.putInt(entry + ID_CAPACITY_OFFSET, 1);
             Memory.putLong(entry + IDS_OFFSET, sessionId);
             Memory.copy(key.address(), keyAddressOf(entry), storedKeyBytes(key.length()));
-            heads.set(head, entry);
+            buckets.set(head, entry);
             entryCount++;
             keyCount.incrementAndGet();
-            addToItemCount(1);
+            addToPairCount(1);
         }
 
         private void addSessionToEntry(long entry, long previousEntry, int bucket, long sessionId) {
@@ -291,7 +291,7 @@ final class TrackingTable {
                 if (sessions == Memory.getInt(entry + ID_CAPACITY_OFFSET)) {
                     target = growEntry(entry, sessions * 2);
                     if (previousEntry == 0) {
-                        heads.set(bucket, target);
+                        buckets.set(bucket, target);
                     } else {
                         Memory.putLong(previousEntry, target);
                     }
@@ -301,7 +301,7 @@ final class TrackingTable {
             Memory.move(at, at + 8, 8L * (sessions - place));
             Memory.putLong(at, sessionId);
             Memory.putInt(target + ID_COUNT_OFFSET, sessions + 1);
-            addToItemCount(1);
+            addToPairCount(1);
         }
 
         /// The index of the first id of an entry that is not lower than this one.
@@ -318,9 +318,9 @@ final class TrackingTable {
             return low;
         }
 
-        private void addToItemCount(int delta) {
+        private void addToPairCount(int delta) {
             sessionIdCount += delta;
-            itemCount.addAndGet(delta);
+            keySessionPairCount.addAndGet(delta);
         }
 
         /// Removes sessions that have disconnected; returns how many remain.
@@ -332,7 +332,7 @@ final class TrackingTable {
                     Memory.putLong(entry + IDS_OFFSET + 8L * kept++, id);
                 }
             }
-            addToItemCount(kept - sessions);
+            addToPairCount(kept - sessions);
             return kept;
         }
 
@@ -346,20 +346,20 @@ final class TrackingTable {
             return wide;
         }
 
-        private void doubleBuckets() {
-            var old = heads;
-            heads = allocateHeads(old.length * 2);
+        private void doubleBucketCount() {
+            var old = buckets;
+            buckets = allocateBuckets(old.length * 2);
             for (int i = 0; i < old.length; i++) {
                 long entry = old.get(i);
                 while (entry != 0) {
                     long next = Memory.getLong(entry);
                     int head = bucketOf(Memory.getLong(entry + HASH_OFFSET));
-                    Memory.putLong(entry, heads.get(head));
-                    heads.set(head, entry);
+                    Memory.putLong(entry, buckets.get(head));
+                    buckets.set(head, entry);
                     entry = next;
                 }
             }
-            freeHeads(old);
+            freeBuckets(old);
         }
 
         synchronized boolean remove(Slice key, Ids into) {
@@ -368,11 +368,11 @@ final class TrackingTable {
             }
             int head = bucketOf(key.hash());
             long before = 0;
-            for (long entry = heads.get(head); entry != 0; entry = Memory.getLong(entry)) {
-                if (hasKey(entry, key)) {
+            for (long entry = buckets.get(head); entry != 0; entry = Memory.getLong(entry)) {
+                if (entryMatchesKey(entry, key)) {
                     long next = Memory.getLong(entry);
                     if (before == 0) {
-                        heads.set(head, next);
+                        buckets.set(head, next);
                     } else {
                         Memory.putLong(before, next);
                     }
@@ -388,12 +388,12 @@ final class TrackingTable {
             if (entryCount == 0) {
                 return false;
             }
-            int head = ThreadLocalRandom.current().nextInt(heads.length);
-            while (heads.get(head) == 0) {
-                head = (head + 1) & (heads.length - 1);
+            int head = ThreadLocalRandom.current().nextInt(buckets.length);
+            while (buckets.get(head) == 0) {
+                head = (head + 1) & (buckets.length - 1);
             }
-            long entry = heads.get(head);
-            heads.set(head, Memory.getLong(entry));
+            long entry = buckets.get(head);
+            buckets.set(head, Memory.getLong(entry));
             int length = Memory.getInt(entry + KEY_LENGTH_OFFSET);
             var key = new byte[storedKeyBytes(length)];
             Memory.copy(keyAddressOf(entry), key, 0, key.length);
@@ -408,22 +408,23 @@ final class TrackingTable {
             free(entry);
             entryCount--;
             if (entryCount == 0) {
-                freeHeads(heads);
-                heads = Heads.NONE;
+                freeBuckets(buckets);
+                buckets = Heads.NONE;
             }
             keyCount.decrementAndGet();
-            addToItemCount(-sessions);
+            addToPairCount(-sessions);
         }
 
         synchronized void defragment(Evacuation evacuation) {
             if (entryCount == 0) {
                 return;
             }
-            heads = new Heads(moveIfEvacuated(heads.address, 8L * heads.length, evacuation), heads.length);
-            for (int head = 0; head < heads.length; head++) {
-                long link = heads.address + 8L * head;
+            buckets = new Heads(
+                    relocateIfDefragmenting(buckets.address, 8L * buckets.length, evacuation), buckets.length);
+            for (int head = 0; head < buckets.length; head++) {
+                long link = buckets.address + 8L * head;
                 for (long entry = Memory.getLong(link); entry != 0; entry = Memory.getLong(link)) {
-                    long moved = moveIfEvacuated(entry, entryBytesOf(entry), evacuation);
+                    long moved = relocateIfDefragmenting(entry, entryBytesOf(entry), evacuation);
                     Memory.putLong(link, moved);
                     link = moved;
                 }
@@ -432,10 +433,10 @@ final class TrackingTable {
 
         /// Removes the chains and returns them; the caller frees them.
         synchronized Heads detachChains() {
-            var old = heads;
+            var old = buckets;
             keyCount.addAndGet(-entryCount);
-            addToItemCount(-sessionIdCount);
-            heads = Heads.NONE;
+            addToPairCount(-sessionIdCount);
+            buckets = Heads.NONE;
             entryCount = 0;
             return old;
         }

@@ -148,7 +148,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     }
 
     public boolean hasPendingInvalidations() {
-        return notifier.invalidator().hasBroadcasts();
+        return notifier.invalidator().hasPendingBroadcasts();
     }
 
     /// @param next the address after the commands that are parsed already

@@ -23,9 +23,9 @@ final class AcceptedCodeQuota implements MemoryQuota {
     /// The whole text may be one string, which the compiler copies so often.
     private static final long COMPILER_COPIES_PER_TOKEN = 4;
 
-    private final HeapAccount account = HeapBudget.COMMANDS.openAccount();
-    private final HeapGrant grant = new HeapGrant();
-    private boolean hasRefused;
+    private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
+    private final HeapGrant heapGrant = new HeapGrant();
+    private boolean hasRefusedAllocation;
 
     /// Compiles a text, and measures the heap meanwhile. The estimate for clients is several times too high for
     /// most.
@@ -48,7 +48,7 @@ final class AcceptedCodeQuota implements MemoryQuota {
     /// Checks that the heap has room for a copy of a text.
     ///
     /// @throws CommandException if it is full
-    static void requireRoom(int bytes) {
+    static void requireHeapRoom(int bytes) {
         var quota = new AcceptedCodeQuota();
         boolean fits = quota.tryResize(bytes, bytes, 0);
         quota.releaseAll();
@@ -59,10 +59,10 @@ final class AcceptedCodeQuota implements MemoryQuota {
 
     @Override
     public boolean tryResize(long bytes, long newBytes, long slotBytes) {
-        long growth = bytes - account.usedBytes();
-        account.charge(growth); // first, so that the commands of clients leave room
-        long formerGrantBytes = grant.bytes();
-        grant.resize(slotBytes);
+        long growth = bytes - heapAccount.usedBytes();
+        heapAccount.charge(growth); // first, so that the commands of clients leave room
+        long formerGrantBytes = heapGrant.bytes();
+        heapGrant.resize(slotBytes);
         for (int retries = 0; retries < RETRIES_MAX; retries++) {
             boolean isOnlyUser = HeapBudget.COMMANDS.usedBytes() <= bytes;
             if (MeasuredHeap.hasRoom(newBytes)) {
@@ -73,23 +73,23 @@ final class AcceptedCodeQuota implements MemoryQuota {
             }
             LockSupport.parkNanos(RETRY_DELAY_NS);
         }
-        account.release(growth);
-        grant.resize(formerGrantBytes);
-        hasRefused = true;
+        heapAccount.release(growth);
+        heapGrant.resize(formerGrantBytes);
+        hasRefusedAllocation = true;
         return false;
     }
 
-    boolean hasRefused() {
-        return hasRefused;
+    boolean hasRefusedAllocation() {
+        return hasRefusedAllocation;
     }
 
     @Override
     public boolean canGrantWithoutRecount(long bytes) {
-        return ScriptQuota.isPlentiful(account, bytes) && MeasuredHeap.hasRoom(bytes);
+        return ScriptQuota.leavesHalfOfHeapFree(heapAccount, bytes) && MeasuredHeap.hasRoom(bytes);
     }
 
     void releaseAll() {
-        grant.resize(0);
-        account.release(account.usedBytes());
+        heapGrant.resize(0);
+        heapAccount.release(heapAccount.usedBytes());
     }
 }

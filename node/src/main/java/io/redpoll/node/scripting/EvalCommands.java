@@ -58,7 +58,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void eval(Call call) {
-        run(call, cache.findOrCompile(call, call.at(1)), false);
+        runScript(call, cache.findOrCompile(call, call.at(1)), false);
     }
 
     final Command evalRo = reads(
@@ -74,7 +74,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalRo(Call call) {
-        run(call, cache.findOrCompile(call, call.at(1)), true);
+        runScript(call, cache.findOrCompile(call, call.at(1)), true);
     }
 
     final Command evalsha = runs(
@@ -92,7 +92,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalsha(Call call) {
-        run(call, requireCachedScript(call), false);
+        runScript(call, requireCachedScript(call), false);
     }
 
     final Command evalshaRo = reads(
@@ -107,23 +107,23 @@ public final class EvalCommands implements Family {
 
     /// Replies with what the script returns.
     void evalshaRo(Call call) {
-        run(call, requireCachedScript(call), true);
+        runScript(call, requireCachedScript(call), true);
     }
 
     /// If the script is long and not cached yet, compiles it on a worker thread, before any lock is taken. A short
     /// script takes less time to compile than the switch to another thread.
     private Handler precompileIfLong(Call call, boolean isReadOnly) {
         var text = call.at(1);
-        if (text.length() <= ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
+        if (text.length() <= ScriptCache.INLINE_COMPILE_BYTES_MAX) {
             return call.command().handler;
         }
-        var cached = cache.findByText(call, text);
+        var cached = cache.findBySource(call, text);
         if (cached == null && call.mayMoveToWorker()) {
             call.control().sendToMonitors(call);
             throw OffloadException.INSTANCE;
         }
         var script = cached == null ? cache.findOrCompile(call, text) : cached;
-        return running -> run(running, script, isReadOnly);
+        return running -> runScript(running, script, isReadOnly);
     }
 
     private boolean evalMayWrite(Call call) {
@@ -147,9 +147,9 @@ public final class EvalCommands implements Family {
         return script;
     }
 
-    private void run(Call call, Script script, boolean isReadOnly) {
+    private void runScript(Call call, Script script, boolean isReadOnly) {
         int keys = ScriptArguments.parseKeyCount(call);
-        ScriptArguments.requireRoom(call, memoryBytesMax.getAsLong());
+        ScriptArguments.requireWithinMemoryLimit(call, memoryBytesMax.getAsLong());
         script.markUsed();
         scripts.run(call, script.sha1Hex, script.flags, isReadOnly, script.history, new Scripts.Body() {
             @Override
@@ -158,7 +158,7 @@ public final class EvalCommands implements Family {
             }
 
             @Override
-            public LuaRun begin(ScriptEngine engine) {
+            public LuaRun createRun(ScriptEngine engine) {
                 return engine.newScriptRun(
                         memoryBytesMax.getAsLong(),
                         ScriptArguments.toLuaStrings(call, 3, 3 + keys),
@@ -185,7 +185,7 @@ public final class EvalCommands implements Family {
 
     /// Replies with the SHA1.
     void scriptLoad(Call call) {
-        if (call.at(2).length() > ScriptCache.COMPILED_ON_LOOP_BYTES_MAX) {
+        if (call.at(2).length() > ScriptCache.INLINE_COMPILE_BYTES_MAX) {
             call.expectWork(Long.MAX_VALUE);
         }
         call.reply().bulk(cache.loadPermanently(call, call.at(2)).sha1Hex);

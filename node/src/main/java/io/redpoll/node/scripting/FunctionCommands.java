@@ -43,12 +43,12 @@ import org.jspecify.annotations.Nullable;
 /// FCALL, FUNCTION.
 public final class FunctionCommands implements Family {
     /// The time limit for all libraries of a client's FUNCTION RESTORE together, which FUNCTION KILL cannot stop.
-    private static final long RESTORE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long RESTORE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
     /// The longest library from a master or a file, which Redis may have written. Compiling copies it several
     /// times.
-    private static final int ACCEPTED_TEXT_BYTES_MAX =
-            Math.clamp(Runtime.getRuntime().maxMemory() / 12, ScriptCache.TEXT_BYTES_MAX, 32 << 20);
+    private static final int ACCEPTED_SOURCE_BYTES_MAX =
+            Math.clamp(Runtime.getRuntime().maxMemory() / 12, ScriptCache.SOURCE_BYTES_MAX, 32 << 20);
 
     /// Reads the payload of FUNCTION DUMP.
     public interface PayloadParser {
@@ -60,28 +60,28 @@ public final class FunctionCommands implements Family {
 
     private final Scripts scripts;
     private final Functions functions;
-    private final Function<List<byte[]>, byte[]> serializer;
-    private final PayloadParser parser;
+    private final Function<List<byte[]>, byte[]> dumpSerializer;
+    private final PayloadParser dumpParser;
     private final LongSupplier memoryBytesMax;
     private final ScheduledExecutorService timer;
 
     /// Slot migrations load one library at a time, because each load may take all free heap.
     private final Lock migrationLoadLock = new ReentrantLock(true);
 
-    /// @param serializer converts the source texts of libraries to the payload of FUNCTION DUMP
+    /// @param dumpSerializer converts the source texts of libraries to the payload of FUNCTION DUMP
     /// @param memoryBytesMax how many bytes a function may use
     /// @param timer stops libraries that take too long to load
     public FunctionCommands(
             Scripts scripts,
             Functions functions,
-            Function<List<byte[]>, byte[]> serializer,
-            PayloadParser parser,
+            Function<List<byte[]>, byte[]> dumpSerializer,
+            PayloadParser dumpParser,
             LongSupplier memoryBytesMax,
             ScheduledExecutorService timer) {
         this.scripts = scripts;
         this.functions = functions;
-        this.serializer = serializer;
-        this.parser = parser;
+        this.dumpSerializer = dumpSerializer;
+        this.dumpParser = dumpParser;
         this.memoryBytesMax = memoryBytesMax;
         this.timer = timer;
     }
@@ -106,7 +106,7 @@ public final class FunctionCommands implements Family {
 
     /// Replies with what the function returns.
     void fcall(Call call) {
-        run(call, false);
+        runFunction(call, false);
     }
 
     final Command fcallRo = reads(
@@ -121,7 +121,7 @@ public final class FunctionCommands implements Family {
 
     /// Replies with what the function returns.
     void fcallRo(Call call) {
-        run(call, true);
+        runFunction(call, true);
     }
 
     private boolean fcallMayWrite(Call call) {
@@ -137,10 +137,10 @@ public final class FunctionCommands implements Family {
         return library == null ? null : library.functions().get(Ascii.toLowerCase(name));
     }
 
-    private void run(Call call, boolean isReadOnly) {
+    private void runFunction(Call call, boolean isReadOnly) {
         while (true) {
             try {
-                findAndRun(call, isReadOnly);
+                findAndRunFunction(call, isReadOnly);
                 return;
             } catch (LibraryRemovedException _) {
                 // The next attempt finds the new library, or fails.
@@ -148,7 +148,7 @@ public final class FunctionCommands implements Family {
         }
     }
 
-    private void findAndRun(Call call, boolean isReadOnly) {
+    private void findAndRunFunction(Call call, boolean isReadOnly) {
         var name = call.at(1).toString();
         var library = functions.findLibraryOfFunction(name);
         var function = findFunction(library, name);
@@ -159,8 +159,8 @@ public final class FunctionCommands implements Family {
             throw CommandException.error("Bad number of keys provided");
         }
         int keys = ScriptArguments.parseKeyCount(call);
-        ScriptArguments.requireRoom(call, memoryBytesMax.getAsLong());
-        requireLoaded(library);
+        ScriptArguments.requireWithinMemoryLimit(call, memoryBytesMax.getAsLong());
+        requireCallable(library);
         if (!call.isReplicatedOrReplayed()) {
             ScriptQuota.requireRoomForVariables();
         }
@@ -171,13 +171,13 @@ public final class FunctionCommands implements Family {
             }
 
             @Override
-            public LuaRun begin(ScriptEngine engine) {
+            public LuaRun createRun(ScriptEngine engine) {
                 return engine.newFunctionRun(memoryBytesMax.getAsLong());
             }
 
             @Override
             public @Nullable Object[] run(LuaRun run) {
-                acquireLock(library, call, run);
+                lockLibrary(library, call, run);
                 if (!functions.contains(library)) {
                     throw new LibraryRemovedException();
                 }
@@ -211,17 +211,17 @@ public final class FunctionCommands implements Family {
         });
     }
 
-    private static void requireLoaded(FunctionLibrary library) {
-        if (library.memory().isUnloaded()) {
+    private static void requireCallable(FunctionLibrary library) {
+        if (library.memory().isSourceOnly()) {
             throw CommandException.error("library " + library.name() + " uses too much memory: load it again");
         }
     }
 
     /// Locks a library. An event loop does not wait for a slow function of it.
     @SuppressWarnings("LockNotBeforeTry") // unlocked when the function ends
-    private static void acquireLock(FunctionLibrary library, Call call, LuaRun run) {
+    private static void lockLibrary(FunctionLibrary library, Call call, LuaRun run) {
         try {
-            if (library.lock().tryLock(ScriptHistory.QUICK_NS_MAX, TimeUnit.NANOSECONDS)) {
+            if (library.lock().tryLock(ScriptHistory.EVENT_LOOP_RUN_NS_MAX, TimeUnit.NANOSECONDS)) {
                 return;
             }
         } catch (InterruptedException closing) {
@@ -256,31 +256,31 @@ public final class FunctionCommands implements Family {
         call.expectWork(Long.MAX_VALUE); // a library's text is a program, and may take long
         var library = loadLibrary(call, call.at(call.count() - 1));
         // It is not charged while the command waits for locks.
-        Functions.requireRoom(Functions.heapBytes(library), heapBytesMax(call));
+        Functions.requireWithinHeapLimit(Functions.heapBytes(library), heapBytesMax(call));
         boolean replaces = mayReplace;
         return running -> addLibrary(running, library, replaces);
     }
 
-    private static int textBytesMax(Call call) {
-        return call.isReplicatedOrReplayed() ? ACCEPTED_TEXT_BYTES_MAX : ScriptCache.TEXT_BYTES_MAX;
+    private static int sourceBytesMax(Call call) {
+        return call.isReplicatedOrReplayed() ? ACCEPTED_SOURCE_BYTES_MAX : ScriptCache.SOURCE_BYTES_MAX;
     }
 
     private long heapBytesMax(Call call) {
         if (call.dataAccess().isLoading()) {
-            return Functions.LOADING_HEAP_BYTES_MAX;
+            return Functions.HEAP_BYTES_AT_LOAD_MAX;
         }
         return call.cannotBeRefused() ? Functions.REPLICATED_HEAP_BYTES_MAX : functions.heapBytesMax();
     }
 
-    private void requireAcceptable(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {
-        Functions.requireRoom(functions.heapBytesWith(libraries, replacesAll), heapBytesMax(call));
+    private void requireRoomAndNoNameClash(Call call, List<FunctionLibrary> libraries, boolean replacesAll) {
+        Functions.requireWithinHeapLimit(functions.heapBytesAfterAdding(libraries, replacesAll), heapBytesMax(call));
         if (!replacesAll && !call.cannotBeRefused()) {
-            functions.requireNoHiddenNameClash(libraries);
+            functions.requireNoClashWithSourceOnly(libraries);
         }
     }
 
     private void addLibrary(Call call, FunctionLibrary library, boolean mayReplace) {
-        requireAcceptable(call, List.of(library), false);
+        requireRoomAndNoNameClash(call, List.of(library), false);
         functions.add(library, mayReplace);
         var journal = call.journalAs(4);
         journal.bulk("FUNCTION");
@@ -296,7 +296,7 @@ public final class FunctionCommands implements Family {
             return compileLibrary(call, source);
         }
         if (!Uninterruptibles.tryLockUninterruptibly(
-                migrationLoadLock, LibraryLoader.MIGRATED_LOAD_MS_MAX, TimeUnit.MILLISECONDS)) {
+                migrationLoadLock, LibraryLoader.MIGRATION_LOAD_TIMEOUT_MS, TimeUnit.MILLISECONDS)) {
             throw LibraryLoader.timeoutError();
         }
         try {
@@ -308,17 +308,17 @@ public final class FunctionCommands implements Family {
 
     private FunctionLibrary compileLibrary(Call call, Slice source) {
         if (call.isReplicatedOrReplayed()) {
-            AcceptedCodeQuota.requireRoom(Math.min(source.length(), ACCEPTED_TEXT_BYTES_MAX));
+            AcceptedCodeQuota.requireHeapRoom(Math.min(source.length(), ACCEPTED_SOURCE_BYTES_MAX));
         }
-        var text = LuaString.wrap(ScriptQuota.copy(call, source, textBytesMax(call)));
+        var text = LuaString.wrap(ScriptQuota.copySourceToHeap(call, source, sourceBytesMax(call)));
         if (call.dataAccess().isLoading()) {
-            return LibraryLoader.loadOrKeepText(text, scripts.engine(), functions);
+            return LibraryLoader.loadOrKeepSourceOnly(text, scripts.engine(), functions);
         }
         if (call.cannotBeRefused()) {
-            return LibraryLoader.loadAccepted(text, scripts.engine());
+            return LibraryLoader.loadAlreadyAccepted(text, scripts.engine());
         }
         return call.isReplicatedOrReplayed()
-                ? LibraryLoader.loadMigrated(text, scripts.engine(), timer)
+                ? LibraryLoader.loadFromMigration(text, scripts.engine(), timer)
                 : LibraryLoader.load(text, scripts.engine(), memoryBytesMax.getAsLong(), timer);
     }
 
@@ -363,8 +363,8 @@ public final class FunctionCommands implements Family {
 
     /// Replies with all libraries as bytes.
     void functionDump(Call call) {
-        call.memory().reserveHeap(2 * functions.textBytes());
-        call.reply().bulk(serializer.apply(functions.texts()));
+        call.memory().reserveHeap(2 * functions.totalSourceBytes());
+        call.reply().bulk(dumpSerializer.apply(functions.librarySources()));
     }
 
     final Command functionRestore = writes("function|restore serialized-value [FLUSH|APPEND|REPLACE]", GROWS, NOSCRIPT)
@@ -389,20 +389,20 @@ public final class FunctionCommands implements Family {
         var libraries = new ArrayList<FunctionLibrary>();
         long[] heapBytes = {0};
         long startedNs = System.nanoTime();
-        parser.read(call.at(2), textBytesMax(call), text -> {
-            if (!call.isReplicatedOrReplayed() && System.nanoTime() - startedNs > RESTORE_NS_MAX) {
+        dumpParser.read(call.at(2), sourceBytesMax(call), text -> {
+            if (!call.isReplicatedOrReplayed() && System.nanoTime() - startedNs > RESTORE_TIMEOUT_NS) {
                 throw LibraryLoader.timeoutError();
             }
             var library = loadLibrary(call, text);
             libraries.add(library);
             heapBytes[0] += Functions.heapBytes(library);
-            Functions.requireRoom(heapBytes[0], heapBytesMax(call));
+            Functions.requireWithinHeapLimit(heapBytes[0], heapBytesMax(call));
         });
         return running -> restoreLibraries(running, libraries, flushes, replaces);
     }
 
     private void restoreLibraries(Call call, List<FunctionLibrary> libraries, boolean flushes, boolean replaces) {
-        requireAcceptable(call, libraries, flushes);
+        requireRoomAndNoNameClash(call, libraries, flushes);
         if (flushes) {
             functions.replaceAll(libraries);
         } else {
@@ -477,7 +477,7 @@ public final class FunctionCommands implements Family {
         }
         if (withCode) {
             reply.bulk("library_code");
-            reply.bulk(library.code().bytes());
+            reply.bulk(library.source().bytes());
         }
     }
 

@@ -15,14 +15,14 @@ import org.jspecify.annotations.Nullable;
 
 /// A library of functions that was loaded. Its functions share variables, so only one of them can run at a time.
 ///
-/// @param code the whole source text, including its first line
+/// @param source the whole source text, including its first line
 /// @param functions the functions by lower-case name, in the order of their registration
 /// @param lock the lock that is held while a function runs; taken after slot locks, never before
 /// @param memory the heap memory that the library uses
 /// @param variables the variables that its functions share; guarded by `lock`
 record FunctionLibrary(
         String name,
-        LuaString code,
+        LuaString source,
         Map<String, Function> functions,
         ReentrantLock lock,
         LibraryMemory memory,
@@ -47,12 +47,12 @@ record FunctionLibrary(
     }
 
     /// A copy without code and variables, which can be listed and saved, but not called.
-    FunctionLibrary unloadedCopy() {
+    FunctionLibrary sourceOnlyCopy() {
         var entries = new LinkedHashMap<>(functions);
         entries.replaceAll((_, function) -> new Function(
                 function.name, new HostFunction(_ -> {}), function.flags, function.description, function.history));
         return new FunctionLibrary(
-                name, code, entries, lock, memory.withoutFunctions(), new CapturedVariables(List.of()));
+                name, source, entries, lock, memory.withoutFunctions(), new CapturedVariables(List.of()));
     }
 
     /// @param description null if it has none

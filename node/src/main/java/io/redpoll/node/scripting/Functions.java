@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 public final class Functions {
     /// @param libraries in the order of their acceptance. Snapshots keep it, so that a library needs no more heap to
     ///     load again than it had
-    private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> byFunction) {}
+    private record Loaded(Map<String, FunctionLibrary> libraries, Map<String, FunctionLibrary> libraryByFunctionName) {}
 
     /// The heap memory that all libraries together may use. The rest of their share is for what they add until they
     /// are [measured again][#unmeasuredBytesMax()].
@@ -33,9 +33,9 @@ public final class Functions {
     static final long REPLICATED_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 4;
 
     /// Like [#HEAP_BYTES_MAX], while files are loaded: up to the first limit with functions, and then only as texts.
-    static final long LOADING_COMPILED_BYTES_MAX = Runtime.getRuntime().maxMemory() / 2;
+    static final long COMPILED_BYTES_AT_LOAD_MAX = Runtime.getRuntime().maxMemory() / 2;
 
-    static final long LOADING_HEAP_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3 * 2;
+    static final long HEAP_BYTES_AT_LOAD_MAX = Runtime.getRuntime().maxMemory() / 3 * 2;
 
     /// How much calls may add to all libraries together, even if those from a master or a file exceed the limit.
     private static final long GROWTH_ALLOWANCE_BYTES = HEAP_BYTES_MAX / 8;
@@ -46,18 +46,18 @@ public final class Functions {
     private final HeapAccount heapAccount = HeapBudget.FUNCTIONS.openAccount();
     /// The heap memory of the libraries that were removed during a call, by their locks.
     @GuardedBy("this")
-    private final Map<ReentrantLock, Long> removedLibraryBytesByLock = new HashMap<>();
+    private final Map<ReentrantLock, Long> bytesOfRemovedLibrariesInUse = new HashMap<>();
 
     @GuardedBy("this")
-    private Loaded current = new Loaded(new LinkedHashMap<>(), new HashMap<>());
+    private Loaded currentLibraries = new Loaded(new LinkedHashMap<>(), new HashMap<>());
 
-    /// [#current] if a reader has got it since the last change, so that the next change must copy it. A start adds
-    /// thousands of libraries without a reader in between.
+    /// [#currentLibraries] if a reader has got it since the last change, so that the next change must copy it. A
+    /// start adds thousands of libraries without a reader in between.
     private volatile @Nullable Loaded snapshot;
 
     /// The heap memory of all present libraries.
     @GuardedBy("this")
-    private long librariesBytes;
+    private long totalHeapBytes;
 
     /// The present libraries, which no change affects.
     private Loaded currentSnapshot() {
@@ -66,50 +66,50 @@ public final class Functions {
     }
 
     private synchronized Loaded publishSnapshot() {
-        snapshot = current;
-        return current;
+        snapshot = currentLibraries;
+        return currentLibraries;
     }
 
     /// [#HEAP_BYTES_MAX], less the memory of removed libraries that calls on other threads still use.
     synchronized long heapBytesMax() {
-        forgetEndedCalls();
+        pruneRemovedLibraries();
         return HEAP_BYTES_MAX
-                - removedLibraryBytesByLock.values().stream()
+                - bytesOfRemovedLibrariesInUse.values().stream()
                         .mapToLong(Long::longValue)
                         .sum();
     }
 
-    private synchronized void forgetEndedCalls() {
-        removedLibraryBytesByLock.keySet().removeIf(lock -> !lock.isLocked() || lock.isHeldByCurrentThread());
+    private synchronized void pruneRemovedLibraries() {
+        bytesOfRemovedLibrariesInUse.keySet().removeIf(lock -> !lock.isLocked() || lock.isHeldByCurrentThread());
     }
 
     /// The heap memory of all libraries after some have been added.
     ///
     /// @param replacesAll whether all present libraries will be removed; otherwise only those with the same names
-    synchronized long heapBytesWith(List<FunctionLibrary> added, boolean replacesAll) {
+    synchronized long heapBytesAfterAdding(List<FunctionLibrary> added, boolean replacesAll) {
         var byName = new HashMap<String, FunctionLibrary>();
         added.forEach(library -> byName.put(library.name(), library));
         return heapBytes(byName.values())
-                + (replacesAll ? 0 : librariesBytes - heapBytes(existingLibraries(byName.keySet())));
+                + (replacesAll ? 0 : totalHeapBytes - heapBytes(existingLibraries(byName.keySet())));
     }
 
     /// The present libraries that have one of these names.
     private synchronized List<FunctionLibrary> existingLibraries(Set<String> names) {
-        var libraries = current.libraries;
+        var libraries = currentLibraries.libraries;
         return names.stream().map(libraries::get).filter(Objects::nonNull).toList();
     }
 
     /// Checks that a client's libraries cannot take the name of a function that a later start finds in a kept text.
     ///
     /// @throws CommandException if a library is kept without its functions, unless no added text is new
-    void requireNoHiddenNameClash(List<FunctionLibrary> added) {
+    void requireNoClashWithSourceOnly(List<FunctionLibrary> added) {
         var present = currentSnapshot().libraries;
         var unknown = new HashMap<>(present);
         unknown.values().removeIf(library -> !library.functions().isEmpty());
         added.forEach(library -> unknown.remove(library.name()));
         boolean hasNewText = added.stream()
                 .anyMatch(library -> !present.containsKey(library.name())
-                        || !present.get(library.name()).code().equals(library.code()));
+                        || !present.get(library.name()).source().equals(library.source()));
         if (hasNewText && !unknown.isEmpty()) {
             throw CommandException.error("library " + Collections.min(unknown.keySet())
                     + " had no room at the start: load it again, or use FUNCTION DELETE");
@@ -117,7 +117,7 @@ public final class Functions {
     }
 
     /// @param heapBytes the heap memory that the libraries would use
-    static void requireRoom(long heapBytes, long bytesMax) {
+    static void requireWithinHeapLimit(long heapBytes, long bytesMax) {
         if (heapBytes > bytesMax) {
             throw CommandException.error("the libraries take too much memory: use FUNCTION DELETE");
         }
@@ -130,7 +130,7 @@ public final class Functions {
     static long heapBytes(FunctionLibrary library) {
         return LIBRARY_OVERHEAD_BYTES
                 + library.name().length()
-                + library.code().length()
+                + library.source().length()
                 + library.memory().measuredBytes();
     }
 
@@ -146,33 +146,33 @@ public final class Functions {
     /// Called when the memory of a library was measured again. If the libraries use too much together, those that
     /// have grown most are unloaded.
     synchronized void enforceMemoryLimit() {
-        librariesBytes = heapBytes(libraries());
-        updateAccount();
+        totalHeapBytes = heapBytes(libraries());
+        updateHeapAccount();
         long bytesMax = heapBytesMax();
-        while (librariesBytes > bytesMax && totalGrownBytes() > GROWTH_ALLOWANCE_BYTES) {
-            var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::grownBytes));
-            applyChange(List.of(largest.unloadedCopy()), List.of(), true);
+        while (totalHeapBytes > bytesMax && totalGrowthBytes() > GROWTH_ALLOWANCE_BYTES) {
+            var largest = Collections.max(libraries(), Comparator.comparingLong(Functions::growthBytes));
+            applyChange(List.of(largest.sourceOnlyCopy()), List.of(), true);
         }
     }
 
-    private long totalGrownBytes() {
-        return libraries().stream().mapToLong(Functions::grownBytes).sum();
+    private long totalGrowthBytes() {
+        return libraries().stream().mapToLong(Functions::growthBytes).sum();
     }
 
-    private static long grownBytes(FunctionLibrary library) {
-        return library.memory().grownBytes();
+    private static long growthBytes(FunctionLibrary library) {
+        return library.memory().growthBytes();
     }
 
-    private synchronized void updateAccount() {
-        int count = current.libraries.size();
-        heapAccount.charge(librariesBytes + count * unmeasuredBytesMax(count) - heapAccount.usedBytes());
+    private synchronized void updateHeapAccount() {
+        int count = currentLibraries.libraries.size();
+        heapAccount.charge(totalHeapBytes + count * unmeasuredBytesMax(count) - heapAccount.usedBytes());
     }
 
     /// Adds a library.
     ///
     /// @throws CommandException if a library of that name exists, or another one has a function of the same name
     synchronized void add(FunctionLibrary library, boolean mayReplace) {
-        if (!mayReplace && current.libraries.containsKey(library.name())) {
+        if (!mayReplace && currentLibraries.libraries.containsKey(library.name())) {
             throw CommandException.error("Library '" + library.name() + "' already exists");
         }
         applyChange(List.of(library), List.of(), true);
@@ -184,14 +184,14 @@ public final class Functions {
     }
 
     synchronized void replaceAll(List<FunctionLibrary> libraries) {
-        applyChange(libraries, current.libraries.keySet(), false);
+        applyChange(libraries, currentLibraries.libraries.keySet(), false);
     }
 
     /// Removes a library.
     ///
     /// @return whether it existed
     synchronized boolean remove(String name) {
-        boolean existed = current.libraries.containsKey(name);
+        boolean existed = currentLibraries.libraries.containsKey(name);
         applyChange(List.of(), List.of(name), false);
         return existed;
     }
@@ -200,41 +200,43 @@ public final class Functions {
         var incoming = indexLibraries(added, mayReplace);
         var outgoing = new HashSet<>(removed);
         for (var name : incoming.libraries.keySet()) {
-            if (outgoing.add(name) && !mayReplace && current.libraries.containsKey(name)) {
+            if (outgoing.add(name) && !mayReplace && currentLibraries.libraries.containsKey(name)) {
                 throw alreadyExistsError("Library", name);
             }
         }
-        for (var name : incoming.byFunction.keySet()) {
-            var owner = current.byFunction.get(name);
+        for (var name : incoming.libraryByFunctionName.keySet()) {
+            var owner = currentLibraries.libraryByFunctionName.get(name);
             if (owner != null && !outgoing.contains(owner.name())) {
                 throw alreadyExistsError("Function", name);
             }
         }
         if (snapshot != null) {
-            current = new Loaded(new LinkedHashMap<>(current.libraries), new HashMap<>(current.byFunction));
+            currentLibraries = new Loaded(
+                    new LinkedHashMap<>(currentLibraries.libraries),
+                    new HashMap<>(currentLibraries.libraryByFunctionName));
             snapshot = null;
         }
         existingLibraries(outgoing).forEach(this::unregisterLibrary);
-        current.libraries.putAll(incoming.libraries);
-        current.byFunction.putAll(incoming.byFunction);
-        librariesBytes += heapBytes(incoming.libraries.values());
-        forgetEndedCalls();
-        updateAccount();
+        currentLibraries.libraries.putAll(incoming.libraries);
+        currentLibraries.libraryByFunctionName.putAll(incoming.libraryByFunctionName);
+        totalHeapBytes += heapBytes(incoming.libraries.values());
+        pruneRemovedLibraries();
+        updateHeapAccount();
     }
 
     private synchronized void unregisterLibrary(FunctionLibrary library) {
-        current.libraries.remove(library.name());
-        library.functions().keySet().forEach(current.byFunction::remove);
-        librariesBytes -= heapBytes(library);
+        currentLibraries.libraries.remove(library.name());
+        library.functions().keySet().forEach(currentLibraries.libraryByFunctionName::remove);
+        totalHeapBytes -= heapBytes(library);
         if (library.lock().isLocked()) {
-            removedLibraryBytesByLock.merge(library.lock(), heapBytes(library), Math::max);
+            bytesOfRemovedLibrariesInUse.merge(library.lock(), heapBytes(library), Math::max);
         }
     }
 
     /// Checks that [#replaceAll(List)] will accept these libraries.
     ///
     /// @throws CommandException if two libraries or two functions have the same name
-    static void requireDistinct(List<FunctionLibrary> libraries) {
+    static void requireDistinctNames(List<FunctionLibrary> libraries) {
         indexLibraries(libraries, false);
     }
 
@@ -279,29 +281,29 @@ public final class Functions {
     /// The library that contains a function, by the function's name in any case; null if there is none.
     @Nullable
     FunctionLibrary findLibraryOfFunction(String name) {
-        return currentSnapshot().byFunction.get(Ascii.toLowerCase(name));
+        return currentSnapshot().libraryByFunctionName.get(Ascii.toLowerCase(name));
     }
 
     public int functionCount() {
-        return currentSnapshot().byFunction.size();
+        return currentSnapshot().libraryByFunctionName.size();
     }
 
     public int libraryCount() {
         return currentSnapshot().libraries.size();
     }
 
-    /// The total size of the [#texts()].
-    public long textBytes() {
+    /// The total size of the [#librarySources()].
+    public long totalSourceBytes() {
         return libraries().stream()
-                .mapToLong(library -> library.code().length())
+                .mapToLong(library -> library.source().length())
                 .sum();
     }
 
     /// The source texts of all libraries, in the order in which they were loaded; FUNCTION LOAD accepts them. They
     /// must not be changed.
-    public List<byte[]> texts() {
+    public List<byte[]> librarySources() {
         return currentSnapshot().libraries.values().stream()
-                .map(library -> library.code().bytes())
+                .map(library -> library.source().bytes())
                 .toList();
     }
 }

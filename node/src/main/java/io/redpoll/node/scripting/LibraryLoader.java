@@ -31,10 +31,10 @@ final class LibraryLoader {
     private static final Logger LOG = Logger.getLogger(LibraryLoader.class.getName());
 
     /// The time limit for loading a library, as in Redis (functions.c).
-    private static final long LOAD_MS_MAX = 500;
+    private static final long LOAD_TIMEOUT_MS = 500;
 
     /// The source of a slot migration has loaded the library within that limit, but this machine may be busy.
-    static final long MIGRATED_LOAD_MS_MAX = 20 * LOAD_MS_MAX;
+    static final long MIGRATION_LOAD_TIMEOUT_MS = 20 * LOAD_TIMEOUT_MS;
 
     /// More than the heap, because a table may take only a fifth of what a run counts for it.
     private static final long ACCEPTED_BYTES_MAX = 5 * Runtime.getRuntime().maxMemory();
@@ -53,16 +53,16 @@ final class LibraryLoader {
     private final boolean wasAlreadyAccepted;
 
     /// Null without a time limit.
-    private final @Nullable ScheduledExecutorService timer;
+    private final @Nullable ScheduledExecutorService timeoutTimer;
 
     private boolean acceptsRegistrations = true;
 
     /// The heap memory of the registered functions' entries, with their names and descriptions.
     private long functionMetadataBytes;
 
-    private LibraryLoader(boolean wasAlreadyAccepted, @Nullable ScheduledExecutorService timer) {
+    private LibraryLoader(boolean wasAlreadyAccepted, @Nullable ScheduledExecutorService timeoutTimer) {
         this.wasAlreadyAccepted = wasAlreadyAccepted;
-        this.timer = timer;
+        this.timeoutTimer = timeoutTimer;
     }
 
     /// Loads a library that a master has accepted. It has no time limit, because a busy machine must not make a node
@@ -70,20 +70,20 @@ final class LibraryLoader {
     ///
     /// @throws CommandException if the text is not a library; [CommandException#NEEDS_TOO_MUCH_MEMORY] if the heap
     ///     is full
-    static FunctionLibrary loadAccepted(LuaString text, ScriptEngine engine) {
+    static FunctionLibrary loadAlreadyAccepted(LuaString text, ScriptEngine engine) {
         return new LibraryLoader(true, null).load(text, engine, ACCEPTED_BYTES_MAX);
     }
 
-    /// Like [#loadAccepted], with a generous time limit, because a slot migration can be refused.
-    static FunctionLibrary loadMigrated(LuaString text, ScriptEngine engine, ScheduledExecutorService timer) {
+    /// Like [#loadAlreadyAccepted], with a generous time limit, because a slot migration can be refused.
+    static FunctionLibrary loadFromMigration(LuaString text, ScriptEngine engine, ScheduledExecutorService timer) {
         return new LibraryLoader(true, timer).load(text, engine, ACCEPTED_BYTES_MAX);
     }
 
-    /// Like [#loadAccepted], but if the heap is full, the result has no functions and only keeps the text.
-    static FunctionLibrary loadOrKeepText(LuaString text, ScriptEngine engine, Functions existing) {
+    /// Like [#loadAlreadyAccepted], but if the heap is full, the result has no functions and only keeps the text.
+    static FunctionLibrary loadOrKeepSourceOnly(LuaString text, ScriptEngine engine, Functions existing) {
         try {
-            var library = loadAccepted(text, engine);
-            if (existing.heapBytesWith(List.of(library), false) <= Functions.LOADING_COMPILED_BYTES_MAX) {
+            var library = loadAlreadyAccepted(text, engine);
+            if (existing.heapBytesAfterAdding(List.of(library), false) <= Functions.COMPILED_BYTES_AT_LOAD_MAX) {
                 return library;
             }
         } catch (CommandException e) {
@@ -93,7 +93,7 @@ final class LibraryLoader {
         }
         LOG.warning("The heap has no room to load a library. Its text is kept, but FUNCTION LIST shows it without"
                 + " functions until you load it again, or restart with more memory");
-        return textOnlyLibrary(text);
+        return sourceOnlyLibrary(text);
     }
 
     /// @param timer stops the library's code if loading takes too long
@@ -106,7 +106,7 @@ final class LibraryLoader {
         return CommandException.error("Error registering functions: FUNCTION LOAD timeout");
     }
 
-    private static FunctionLibrary textOnlyLibrary(LuaString text) {
+    private static FunctionLibrary sourceOnlyLibrary(LuaString text) {
         return new FunctionLibrary(
                 parseLibraryName(text, firstLineEnd(text)),
                 text,
@@ -166,7 +166,7 @@ final class LibraryLoader {
 
     private FunctionLibrary load(LuaString text, ScriptEngine engine, long memoryMax) {
         if (wasAlreadyAccepted) {
-            AcceptedCodeQuota.requireRoom(text.length());
+            AcceptedCodeQuota.requireHeapRoom(text.length());
         }
         int bodyStart = firstLineEnd(text);
         var name = parseLibraryName(text, bodyStart);
@@ -176,19 +176,19 @@ final class LibraryLoader {
         } catch (LuaSyntaxError error) {
             throw CommandException.error("Error compiling function: " + error.text());
         }
-        var run = engine.newLoadingRun(memoryMax, new HostFunction(this::registerFunction));
+        var run = engine.newLibraryLoadRun(memoryMax, new HostFunction(this::registerFunction));
         var accepted = new AcceptedCodeQuota();
         if (wasAlreadyAccepted) {
             run.setQuota(accepted, 0);
         } else {
-            engine.quota.begin(run);
+            engine.quota.applyTo(run);
         }
-        long limitMs = wasAlreadyAccepted ? MIGRATED_LOAD_MS_MAX : LOAD_MS_MAX;
-        var end = timer == null ? null : timer.schedule(run::stop, limitMs, TimeUnit.MILLISECONDS);
+        long limitMs = wasAlreadyAccepted ? MIGRATION_LOAD_TIMEOUT_MS : LOAD_TIMEOUT_MS;
+        var end = timeoutTimer == null ? null : timeoutTimer.schedule(run::stop, limitMs, TimeUnit.MILLISECONDS);
         try {
             code.execute(run);
         } catch (LuaError error) {
-            if (accepted.hasRefused()) {
+            if (accepted.hasRefusedAllocation()) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
             throw CommandException.ofLatin1("ERR Error registering functions: " + ScriptEngine.errorMessage(error));

@@ -10,7 +10,7 @@ final class LibraryMemory {
     private final long functionMetadataBytes;
     private final long initialBytes;
     private final List<LuaFunction> functions;
-    private long unmeasuredBytes;
+    private long bytesSinceMeasurement;
     private volatile long measuredBytes;
 
     /// @param functionMetadataBytes the memory of the functions' names and descriptions
@@ -29,8 +29,8 @@ final class LibraryMemory {
         this.measuredBytes = initialBytes;
     }
 
-    /// Whether the library was [unloaded][FunctionLibrary#unloadedCopy()].
-    boolean isUnloaded() {
+    /// Whether the library was [unloaded][FunctionLibrary#sourceOnlyCopy()].
+    boolean isSourceOnly() {
         return functions.isEmpty();
     }
 
@@ -46,7 +46,7 @@ final class LibraryMemory {
     }
 
     /// The part of [#measuredBytes()] that calls have added.
-    long grownBytes() {
+    long growthBytes() {
         return measuredBytes - initialBytes;
     }
 
@@ -61,11 +61,11 @@ final class LibraryMemory {
     /// @param unmeasuredBytesMax how much its calls may allocate, including garbage, before it is measured again
     /// @return whether the memory was measured again
     boolean recordCall(long allocatedBytes, long unmeasuredBytesMax) {
-        unmeasuredBytes += allocatedBytes;
-        if (unmeasuredBytes <= unmeasuredBytesMax) {
+        bytesSinceMeasurement += allocatedBytes;
+        if (bytesSinceMeasurement <= unmeasuredBytesMax) {
             return false;
         }
-        unmeasuredBytes = 0;
+        bytesSinceMeasurement = 0;
         measuredBytes = Math.max(
                 initialBytes,
                 functionMetadataBytes + LuaRun.reachableBytesOf(functions, initialBytes + Functions.HEAP_BYTES_MAX));

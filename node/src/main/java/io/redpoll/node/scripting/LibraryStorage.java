@@ -17,7 +17,7 @@ public final class LibraryStorage implements StoredLibraries {
 
     @Override
     public List<byte[]> sources() {
-        return functions.texts();
+        return functions.librarySources();
     }
 
     @Override
@@ -27,8 +27,9 @@ public final class LibraryStorage implements StoredLibraries {
 
     @Override
     public void restore(byte[] text) {
-        var library = LibraryLoader.loadOrKeepText(LuaString.wrap(text), scripts.engine(), functions);
-        Functions.requireRoom(functions.heapBytesWith(List.of(library), false), Functions.LOADING_HEAP_BYTES_MAX);
+        var library = LibraryLoader.loadOrKeepSourceOnly(LuaString.wrap(text), scripts.engine(), functions);
+        Functions.requireWithinHeapLimit(
+                functions.heapBytesAfterAdding(List.of(library), false), Functions.HEAP_BYTES_AT_LOAD_MAX);
         functions.add(library, true);
     }
 
@@ -43,11 +44,11 @@ public final class LibraryStorage implements StoredLibraries {
         var libraries = new ArrayList<FunctionLibrary>();
         long heapBytes = 0;
         for (var text : texts) {
-            libraries.add(LibraryLoader.loadAccepted(LuaString.wrap(text), scripts.engine()));
+            libraries.add(LibraryLoader.loadAlreadyAccepted(LuaString.wrap(text), scripts.engine()));
             heapBytes += Functions.heapBytes(libraries.getLast());
-            Functions.requireRoom(heapBytes, Functions.REPLICATED_HEAP_BYTES_MAX);
+            Functions.requireWithinHeapLimit(heapBytes, Functions.REPLICATED_HEAP_BYTES_MAX);
         }
-        Functions.requireDistinct(libraries);
+        Functions.requireDistinctNames(libraries);
         return () -> functions.replaceAll(libraries);
     }
 }

@@ -35,7 +35,7 @@ final class LuaReplyReader {
     private long endAddress;
 
     /// The size of the values so far. The script cannot reach them yet, so the run would not find them.
-    private long heldBytes;
+    private long convertedHeapBytes;
 
     @Nullable
     Object read(LuaRun run, RespWriter reply) {
@@ -44,12 +44,12 @@ final class LuaReplyReader {
         try {
             return readValue(run);
         } finally {
-            holdBytes(run, -heldBytes);
+            accountHeapBytes(run, -convertedHeapBytes);
         }
     }
 
-    private void holdBytes(LuaRun run, long bytes) {
-        heldBytes += bytes;
+    private void accountHeapBytes(LuaRun run, long bytes) {
+        convertedHeapBytes += bytes;
         run.holdBytes(bytes);
     }
 
@@ -58,10 +58,10 @@ final class LuaReplyReader {
             throw new IllegalStateException("a reply has fewer values than it announces");
         }
         byte kind = Memory.getByte(nextAddress++);
-        holdBytes(run, VALUE_OVERHEAD_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_OVERHEAD_BYTES));
+        accountHeapBytes(run, VALUE_OVERHEAD_BYTES + (kind == '$' || kind == ':' ? 0 : TABLE_OVERHEAD_BYTES));
         return switch (kind) {
             case '+' -> tableWithField(run, OK, readLine(run));
-            case '-' -> error(run, readLine(run));
+            case '-' -> errorTable(run, readLine(run));
             case ':' -> (double) readInteger();
             case '$' -> readBulk(run);
             case '*' -> readArray(run);
@@ -87,7 +87,7 @@ final class LuaReplyReader {
     }
 
     /// The error table that scripts get instead of an error reply. The error was already counted for the command.
-    static LuaTable error(LuaRun run, LuaString text) {
+    static LuaTable errorTable(LuaRun run, LuaString text) {
         var table = new LuaTable(run, 0, 2);
         table.put(run, ERR, text);
         table.put(run, IGNORE_ERROR_STATS, true);
@@ -109,7 +109,7 @@ final class LuaReplyReader {
 
     private LuaString copyString(LuaRun run, long from, int length) {
         run.charge(VALUE_OVERHEAD_BYTES + (long) length);
-        holdBytes(run, length);
+        accountHeapBytes(run, length);
         var bytes = new byte[length];
         Memory.copy(from, bytes, 0, length);
         return LuaString.wrap(bytes);

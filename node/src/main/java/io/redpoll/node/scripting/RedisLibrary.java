@@ -66,7 +66,7 @@ final class RedisLibrary {
     /// The table for a library that is being loaded.
     ///
     /// @param register `redis.register_function`
-    static LuaTable createLoadingTable(LuaRun run, LuaTable redis, HostFunction register) {
+    static LuaTable createTableForLibraryLoad(LuaRun run, LuaTable redis, HostFunction register) {
         var table = new LuaTable(run, 0, 16);
         for (int slot = redis.nextSlot(-1); slot >= 0; slot = redis.nextSlot(slot)) {
             if (redis.valueAt(slot) instanceof HostFunction) {
@@ -119,29 +119,29 @@ final class RedisLibrary {
         var arguments = running.engine.arguments;
         int count = call.count();
         if (count == 0) {
-            return error(run, "Please specify at least one argument for this redis lib call");
+            return errorTable(run, "Please specify at least one argument for this redis lib call");
         }
         try {
             if (!arguments.tryCopyFrom(call)) {
-                return error(run, "Lua redis lib command arguments must be strings or integers");
+                return errorTable(run, "Lua redis lib command arguments must be strings or integers");
             }
             running.calls.run(arguments.slices(), count);
             return running.engine.replyReader.read(run, running.calls.reply());
         } catch (CommandException e) {
-            return LuaReplyReader.error(run, run.newString(e.wireBytes()));
+            return LuaReplyReader.errorTable(run, run.newString(e.wireBytes()));
         } finally {
             arguments.clear();
         }
     }
 
-    private static LuaTable error(LuaRun run, String message) {
+    private static LuaTable errorTable(LuaRun run, String message) {
         var table = new LuaTable(run, 0, 1);
         table.put(run, ERR, run.newString("ERR " + message));
         return table;
     }
 
     static LuaError luaError(HostCall call, String message) {
-        return new LuaError(error(call.run(), message));
+        return new LuaError(errorTable(call.run(), message));
     }
 
     private static void log(HostCall call, boolean isMuted) {
@@ -188,7 +188,7 @@ final class RedisLibrary {
 
     private static void errorReply(HostCall call) {
         if (call.count() != 1 || !(call.at(1) instanceof LuaString given)) {
-            call.push(error(call.run(), "wrong number or type of arguments"));
+            call.push(errorTable(call.run(), "wrong number or type of arguments"));
             return;
         }
         call.run().charge(3L * given.length()); // the copies made here
@@ -204,7 +204,7 @@ final class RedisLibrary {
 
     private static void statusReply(HostCall call) {
         if (call.count() != 1 || !(call.at(1) instanceof LuaString text)) {
-            call.push(error(call.run(), "wrong number or type of arguments"));
+            call.push(errorTable(call.run(), "wrong number or type of arguments"));
             return;
         }
         var table = new LuaTable(call.run(), 0, 1);

@@ -13,11 +13,11 @@ import org.jspecify.annotations.Nullable;
 /// A script or function in progress: the state that its host functions need, and the state that other threads can see.
 final class RunningScript {
     /// How many arguments of the command are kept in [#commandArguments].
-    private static final int ARGUMENTS_MAX = 128;
+    private static final int RECORDED_ARGUMENTS_MAX = 128;
 
-    private static final int ARGUMENT_BYTES_MAX = 4 * 1024;
+    private static final int RECORDED_ARGUMENT_BYTES_MAX = 4 * 1024;
 
-    final LuaRun run;
+    final LuaRun luaRun;
     final ScriptCalls calls;
 
     /// The engine of the thread that runs the script.
@@ -39,11 +39,11 @@ final class RunningScript {
     final boolean isOnEventLoop;
 
     /// Whether the script may be moved from its event loop to a worker thread.
-    private final boolean mayOffload;
+    private final boolean mayMoveToWorker;
 
     /// Whether the script was already asked to leave its event loop. Used only by the thread of
     /// `ScriptInterrupter`.
-    boolean wasInterrupted;
+    boolean wasAskedToLeaveLoop;
 
     /// Whether the script holds the locks of all slots.
     final boolean holdsAllSlots;
@@ -55,29 +55,29 @@ final class RunningScript {
 
     RunningScript(
             ScriptEngine engine,
-            LuaRun run,
+            LuaRun luaRun,
             ScriptCalls calls,
             String name,
             boolean isFunction,
             Call call,
             boolean holdsAllSlots) {
         this.engine = engine;
-        this.run = run;
+        this.luaRun = luaRun;
         this.calls = calls;
         this.name = name;
         this.isFunction = isFunction;
         this.startedNs = calls.startedAtNs();
         var session = call.session();
         this.isOnEventLoop = !session.isOffloaded() && session.connection().sharesThread();
-        this.mayOffload = call.mayMoveToWorker();
+        this.mayMoveToWorker = call.mayMoveToWorker();
         this.holdsAllSlots = holdsAllSlots;
         this.call = call;
         this.commandArguments = isOnEventLoop ? List.of() : truncatedArguments(call);
     }
 
     private static List<String> truncatedArguments(Call call) {
-        return IntStream.range(0, Math.min(call.count(), ARGUMENTS_MAX))
-                .mapToObj(i -> call.at(i).prefixAsText(ARGUMENT_BYTES_MAX))
+        return IntStream.range(0, Math.min(call.count(), RECORDED_ARGUMENTS_MAX))
+                .mapToObj(i -> call.at(i).prefixAsText(RECORDED_ARGUMENT_BYTES_MAX))
                 .toList();
     }
 
@@ -114,15 +114,15 @@ final class RunningScript {
         if (!calls.tryForbidWrites()) {
             return false;
         }
-        run.stop();
+        luaRun.stop();
         return true;
     }
 
     /// Stops the script of a client, even if it has written. Those writes stay, as after any other error.
-    synchronized void stopForMemory() {
+    synchronized void killForOutOfMemory() {
         if (!hasEnded && !call.isReplicatedOrReplayed()) {
             isOutOfMemory = true;
-            run.stop();
+            luaRun.stop();
         }
     }
 
@@ -130,8 +130,8 @@ final class RunningScript {
     /// the event loop. Called on the script's own thread, between two instructions.
     ///
     /// @throws OffloadException to abort the script
-    void leaveEventLoop() {
-        if (mayOffload && calls.mayRestart()) {
+    void abortAndRestartOnWorker() {
+        if (mayMoveToWorker && calls.mayRestart()) {
             throw OffloadException.INSTANCE;
         }
         commandArguments = truncatedArguments(call);
@@ -139,7 +139,7 @@ final class RunningScript {
     }
 
     /// The reply of a script that was stopped.
-    synchronized CommandException stopError() {
+    synchronized CommandException errorReplyAfterStop() {
         var killCommand = isFunction ? "FUNCTION KILL" : "SCRIPT KILL";
         return isOutOfMemory
                 ? CommandException.SCRIPT_AT_MEMORY_LIMIT

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The scripts and functions in progress, at most one on each thread. Safe for any thread.
 final class RunningScripts {
-    private final List<Slot> slots = new CopyOnWriteArrayList<>();
+    private final List<Slot> threadSlots = new CopyOnWriteArrayList<>();
 
     /// The script that one thread runs. Only that thread sets it.
     static final class Slot {
@@ -27,10 +27,10 @@ final class RunningScripts {
     }
 
     /// Creates a slot for the current thread, and removes those of threads that have ended.
-    Slot newSlot() {
-        slots.removeIf(former -> !former.thread.isAlive());
+    Slot newThreadSlot() {
+        threadSlots.removeIf(former -> !former.thread.isAlive());
         var slot = new Slot();
-        slots.add(slot);
+        threadSlots.add(slot);
         return slot;
     }
 
@@ -39,7 +39,7 @@ final class RunningScripts {
     /// @return whether there was any
     boolean forEach(Consumer<RunningScript> action) {
         boolean any = false;
-        for (var slot : slots) {
+        for (var slot : threadSlots) {
             var script = slot.script;
             if (script != null) {
                 any = true;

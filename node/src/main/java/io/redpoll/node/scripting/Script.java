@@ -20,7 +20,7 @@ final class Script {
     final long heapBytes;
 
     final ScriptHistory history = new ScriptHistory();
-    private boolean isUsed = true;
+    private boolean wasRecentlyUsed = true;
 
     Script(Sha1 sha1, LuaString source, LuaCode code, ScriptFlags flags) {
         this.sha1 = sha1;
@@ -33,15 +33,15 @@ final class Script {
 
     /// Marks the script as used. Called before it runs.
     void markUsed() {
-        if (!isUsed) { // written only if necessary, because all threads share the field
-            isUsed = true;
+        if (!wasRecentlyUsed) { // written only if necessary, because all threads share the field
+            wasRecentlyUsed = true;
         }
     }
 
     /// Whether it was used since the last call. Threads may see this slightly late.
     boolean getAndClearUsed() {
-        boolean wasUsed = isUsed;
-        isUsed = false;
+        boolean wasUsed = wasRecentlyUsed;
+        wasRecentlyUsed = false;
         return wasUsed;
     }
 }

@@ -29,7 +29,7 @@ final class ScriptArguments {
     }
 
     /// Refuses arguments that need more memory than a script may use, because they are copied to the heap.
-    static void requireRoom(Call call, long memoryMax) {
+    static void requireWithinMemoryLimit(Call call, long memoryMax) {
         long bytes = heapBytes(call);
         if (bytes > memoryMax) {
             throw CommandException.error("not enough memory for the arguments of the script: they take " + bytes

@@ -26,13 +26,13 @@ public final class ScriptCache {
     static final int EVAL_SCRIPTS_MAX = 500;
 
     /// The longest script. Its compiled form needs several times as much heap.
-    static final int TEXT_BYTES_MAX = 1024 * 1024;
+    static final int SOURCE_BYTES_MAX = 1024 * 1024;
 
     /// A longer text is compiled on a worker thread, because that takes about a millisecond.
-    static final int COMPILED_ON_LOOP_BYTES_MAX = 16 * 1024;
+    static final int INLINE_COMPILE_BYTES_MAX = 16 * 1024;
 
     /// The maximum length of the first line that declares a script's flags.
-    private static final int FLAGS_BYTES_MAX = 1024;
+    private static final int SHEBANG_BYTES_MAX = 1024;
 
     /// The limit for all scripts together: texts and compiled code.
     private static final long TOTAL_BYTES_MAX = 32L << 20;
@@ -55,21 +55,21 @@ public final class ScriptCache {
     /// The script with that SHA1, in any case; null if there is none.
     @Nullable
     Script findBySha(Slice sha) {
-        var sha1 = Sha1.of(sha);
+        var sha1 = Sha1.parseHex(sha);
         return sha1 == null ? null : scripts.get(sha1);
     }
 
     /// The script with that text; null if it is not in the cache.
     @Nullable
-    Script findByText(Call call, Slice text) {
-        return scripts.get(Sha1.ofContent(ScriptQuota.copy(call, text, TEXT_BYTES_MAX)));
+    Script findBySource(Call call, Slice text) {
+        return scripts.get(Sha1.ofContent(ScriptQuota.copySourceToHeap(call, text, SOURCE_BYTES_MAX)));
     }
 
     /// Parses the flags that a script's first line declares. The rest of the text need not be a valid script.
     ///
     /// @throws CommandException if the declaration is wrong
     static ScriptFlags parseFlags(Slice text) {
-        var first = new Slice().point(text.address(), Math.min(text.length(), FLAGS_BYTES_MAX));
+        var first = new Slice().point(text.address(), Math.min(text.length(), SHEBANG_BYTES_MAX));
         var begin = LuaString.wrap(first.toBytes());
         return parseFlags(begin, shebangEnd(begin));
     }
@@ -78,7 +78,7 @@ public final class ScriptCache {
     ///
     /// @throws CommandException if it cannot be compiled
     Script findOrCompile(Call call, Slice text) {
-        var source = ScriptQuota.copy(call, text, TEXT_BYTES_MAX);
+        var source = ScriptQuota.copySourceToHeap(call, text, SOURCE_BYTES_MAX);
         var sha = Sha1.ofContent(source);
         var cached = scripts.get(sha);
         return cached == null ? store(compile(call, sha, LuaString.wrap(source)), false) : cached;

@@ -42,7 +42,7 @@ final class ScriptEngine {
 
     /// Prepares a run of a script. Only one at a time, until [#endRun].
     LuaRun newScriptRun(long memoryMax, @Nullable Object[] keys, @Nullable Object[] values) {
-        var run = sharedGlobals.run(evalGlobals, memoryMax);
+        var run = sharedGlobals.newRun(evalGlobals, memoryMax);
         evalGlobals.replace(KEYS, LuaTable.of(run, keys));
         evalGlobals.replace(ARGV, LuaTable.of(run, values));
         return run;
@@ -50,15 +50,15 @@ final class ScriptEngine {
 
     /// Prepares a run of a library's function.
     LuaRun newFunctionRun(long memoryMax) {
-        return sharedGlobals.run(sharedGlobals.table(), memoryMax);
+        return sharedGlobals.newRun(sharedGlobals.globalsTable(), memoryMax);
     }
 
     /// Prepares the run that loads a library: the only global variable is `redis`, with functions that have no effect
     /// on data.
     ///
     /// @param register `redis.register_function`
-    LuaRun newLoadingRun(long memoryMax, HostFunction register) {
-        return sharedGlobals.newLoadingRun(memoryMax, register);
+    LuaRun newLibraryLoadRun(long memoryMax, HostFunction register) {
+        return sharedGlobals.newLibraryLoadRun(memoryMax, register);
     }
 
     /// Drops the arguments of a script that has ended, so that they can be garbage-collected.

@@ -47,11 +47,11 @@ final class ScriptGlobals {
         globals.setReadonly(true);
     }
 
-    LuaTable table() {
+    LuaTable globalsTable() {
         return globals;
     }
 
-    /// A read-only copy of [#table()] with more variables, which all have the same value at first.
+    /// A read-only copy of [#globalsTable()] with more variables, which all have the same value at first.
     LuaTable copyWithVariables(LuaTable value, LuaString... names) {
         var setUp = LuaRun.forSetUp();
         var runGlobals = globals.copy();
@@ -63,12 +63,12 @@ final class ScriptGlobals {
         return runGlobals;
     }
 
-    /// See [ScriptEngine#newLoadingRun].
-    LuaRun newLoadingRun(long memoryMax, HostFunction register) {
+    /// See [ScriptEngine#newLibraryLoadRun].
+    LuaRun newLibraryLoadRun(long memoryMax, HostFunction register) {
         var runGlobals = new LuaTable();
-        var run = run(runGlobals, memoryMax);
+        var run = newRun(runGlobals, memoryMax);
         run.makeRepeatable(); // replicas and later starts run the text again, and must get the same library
-        var loading = RedisLibrary.createLoadingTable(run, redisTable, register);
+        var loading = RedisLibrary.createTableForLibraryLoad(run, redisTable, register);
         loading.setMetatable(globals.metatable());
         loading.setReadonly(true);
         runGlobals.put(run, REDIS, loading);
@@ -78,8 +78,8 @@ final class ScriptGlobals {
         return run;
     }
 
-    /// @param runGlobals [#table()] or a copy of it
-    LuaRun run(LuaTable runGlobals, long memoryMax) {
+    /// @param runGlobals [#globalsTable()] or a copy of it
+    LuaRun newRun(LuaTable runGlobals, long memoryMax) {
         var run = new LuaRun(runGlobals, memoryMax);
         run.setStringMetatable(stringMetatable);
         return run;

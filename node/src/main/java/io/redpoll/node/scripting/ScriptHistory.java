@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 /// slots. If it was quick, later runs stay on the event loop.
 final class ScriptHistory {
     /// A run that takes longer might delay other clients.
-    static final long QUICK_NS_MAX = TimeUnit.MILLISECONDS.toNanos(2);
+    static final long EVENT_LOOP_RUN_NS_MAX = TimeUnit.MILLISECONDS.toNanos(2);
 
     private enum Keys {
         UNKNOWN,
@@ -18,7 +18,7 @@ final class ScriptHistory {
     }
 
     private volatile Keys keyUsage = Keys.UNKNOWN;
-    private volatile boolean isQuick;
+    private volatile boolean isFastEnoughForLoop;
 
     /// Whether a run must lock all slots.
     boolean needsAllSlots() {
@@ -26,8 +26,8 @@ final class ScriptHistory {
     }
 
     /// Whether a run is short enough for an event loop.
-    boolean isQuick() {
-        return isQuick;
+    boolean isFastEnoughForLoop() {
+        return isFastEnoughForLoop;
     }
 
     /// Called when a run used a key that it had not declared.
@@ -42,14 +42,14 @@ final class ScriptHistory {
         } else if (keyUsage == Keys.UNKNOWN) {
             keyUsage = Keys.DECLARED;
         }
-        boolean wasQuick = elapsedNs <= QUICK_NS_MAX;
-        if (isQuick != wasQuick) {
-            isQuick = wasQuick;
+        boolean wasQuick = elapsedNs <= EVENT_LOOP_RUN_NS_MAX;
+        if (isFastEnoughForLoop != wasQuick) {
+            isFastEnoughForLoop = wasQuick;
         }
     }
 
     /// Called when a run takes too long for an event loop.
     void recordSlowRun() {
-        isQuick = false;
+        isFastEnoughForLoop = false;
     }
 }

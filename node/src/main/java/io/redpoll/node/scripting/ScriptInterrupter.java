@@ -7,7 +7,7 @@ import java.util.function.Consumer;
 /// on a worker thread. A script that has already written cannot restart: it hands its event loop off, and is
 /// registered as a slow command. The checks run on a thread that sleeps while no script runs.
 final class ScriptInterrupter implements AutoCloseable {
-    private static final long PERIOD_NS = ScriptHistory.QUICK_NS_MAX / 2;
+    private static final long CHECK_PERIOD_NS = ScriptHistory.EVENT_LOOP_RUN_NS_MAX / 2;
     /// After this many periods without a script, the thread sleeps.
     private static final int IDLE_PERIODS_BEFORE_SLEEP = 100;
 
@@ -41,7 +41,7 @@ final class ScriptInterrupter implements AutoCloseable {
                 idlePeriods = 0;
                 continue;
             }
-            LockSupport.parkNanos(this, PERIOD_NS);
+            LockSupport.parkNanos(this, CHECK_PERIOD_NS);
             idlePeriods = runningScripts.forEach(this::interruptIfSlow) ? 0 : idlePeriods + 1;
             if (idlePeriods > IDLE_PERIODS_BEFORE_SLEEP) {
                 isSleeping = true;
@@ -53,12 +53,12 @@ final class ScriptInterrupter implements AutoCloseable {
     }
 
     private void interruptIfSlow(RunningScript script) {
-        if (System.nanoTime() - script.startedNs <= ScriptHistory.QUICK_NS_MAX) {
+        if (System.nanoTime() - script.startedNs <= ScriptHistory.EVENT_LOOP_RUN_NS_MAX) {
             return;
         }
-        if (script.isOnEventLoop && !script.wasInterrupted) {
-            script.wasInterrupted = true;
-            script.run.interrupt(script::leaveEventLoop);
+        if (script.isOnEventLoop && !script.wasAskedToLeaveLoop) {
+            script.wasAskedToLeaveLoop = true;
+            script.luaRun.interrupt(script::abortAndRestartOnWorker);
         } else {
             registerAsLongCommand.accept(script);
         }

@@ -16,7 +16,7 @@ import io.redpoll.platform.process.MemoryCeiling;
 
 /// The heap that one thread's script uses while it is compiled or runs. A small script is not charged.
 final class ScriptQuota implements MemoryQuota {
-    static final int UNCHARGED_BYTES_MAX = 256 << 10;
+    static final int UNACCOUNTED_BYTES_MAX = 256 << 10;
 
     /// The pause after a refusal, as a multiple of the time that the check took.
     private static final int BACKOFF_FACTOR = 8;
@@ -26,8 +26,8 @@ final class ScriptQuota implements MemoryQuota {
         LuaCode.compileHotFunctionsWhile(() -> ceiling.availableBytes() >= ceiling.bytes() / 16);
     }
 
-    private final HeapAccount account = HeapBudget.COMMANDS.openAccount();
-    private final HeapGrant grant = new HeapGrant();
+    private final HeapAccount heapAccount = HeapBudget.COMMANDS.openAccount();
+    private final HeapGrant heapGrant = new HeapGrant();
 
     /// When the heap last had no room for this run, and for how long the refusal is repeated; 0 for not at all.
     private long refusedAtNs;
@@ -37,9 +37,9 @@ final class ScriptQuota implements MemoryQuota {
     /// Copies the text of a script or library to the heap. Its body is copied once more before it is charged.
     ///
     /// @throws CommandException if it is from a client, and the heap has no room for both copies
-    static byte[] copy(Call call, Slice text, int bytesMax) {
+    static byte[] copySourceToHeap(Call call, Slice text, int bytesMax) {
         long bytes = 2L * Math.min(text.length(), bytesMax);
-        if (bytes > UNCHARGED_BYTES_MAX
+        if (bytes > UNACCOUNTED_BYTES_MAX
                 && !call.isReplicatedOrReplayed()
                 && !MeasuredHeap.hasRoomForTemporaryBytes(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
@@ -57,11 +57,11 @@ final class ScriptQuota implements MemoryQuota {
         }
         var quota = new ScriptQuota();
         long expectedBytes = LuaCode.heapBytesForCompiling(source);
-        quota.requireRoom(expectedBytes, expectedBytes);
+        quota.requireHeapRoom(expectedBytes, expectedBytes);
         try {
             return LuaCode.compile(source, name, (bytes, newBytes) -> {
                 if (bytes > expectedBytes) {
-                    quota.requireRoom(bytes, newBytes);
+                    quota.requireHeapRoom(bytes, newBytes);
                 }
             });
         } finally {
@@ -74,41 +74,41 @@ final class ScriptQuota implements MemoryQuota {
     ///
     /// @throws CommandException if memory that no count has found fills the heap
     static void requireRoomForVariables() {
-        if (!MeasuredHeap.allowsGrowth(UNCHARGED_BYTES_MAX / 8, UNCHARGED_BYTES_MAX / 8)) {
+        if (!MeasuredHeap.allowsGrowth(UNACCOUNTED_BYTES_MAX / 8, UNACCOUNTED_BYTES_MAX / 8)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
-    private void requireRoom(long bytes, long newBytes) {
-        if (bytes > UNCHARGED_BYTES_MAX && !tryResize(bytes, newBytes, 0)) {
+    private void requireHeapRoom(long bytes, long newBytes) {
+        if (bytes > UNACCOUNTED_BYTES_MAX && !tryResize(bytes, newBytes, 0)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }
 
     /// Limits a run until [#releaseAll()].
-    void begin(LuaRun run) {
-        run.setQuota(this, UNCHARGED_BYTES_MAX);
+    void applyTo(LuaRun run) {
+        run.setQuota(this, UNACCOUNTED_BYTES_MAX);
     }
 
     void releaseAll() {
         backoffNs = 0;
-        grant.resize(0);
-        if (account.usedBytes() > 0) {
-            account.release(account.usedBytes());
+        heapGrant.resize(0);
+        if (heapAccount.usedBytes() > 0) {
+            heapAccount.release(heapAccount.usedBytes());
         }
     }
 
     @Override
     public boolean tryResize(long bytes, long newBytes, long slotBytes) {
-        long growth = Math.max(0, bytes - UNCHARGED_BYTES_MAX) - account.usedBytes();
-        if (!account.tryCharge(growth)) {
+        long growth = Math.max(0, bytes - UNACCOUNTED_BYTES_MAX) - heapAccount.usedBytes();
+        if (!heapAccount.tryCharge(growth)) {
             return false;
         }
         boolean fits = hasRoomInHeap(newBytes);
         if (fits) {
-            grant.resize(Math.min(account.usedBytes(), slotBytes + newBytes));
+            heapGrant.resize(Math.min(heapAccount.usedBytes(), slotBytes + newBytes));
         } else {
-            account.release(growth);
+            heapAccount.release(growth);
         }
         return fits;
     }
@@ -129,11 +129,11 @@ final class ScriptQuota implements MemoryQuota {
 
     @Override
     public boolean canGrantWithoutRecount(long bytes) {
-        return isPlentiful(account, bytes);
+        return leavesHalfOfHeapFree(heapAccount, bytes);
     }
 
     /// Whether half of the heap for commands stays free if an account grows to this size.
-    static boolean isPlentiful(HeapAccount account, long bytes) {
+    static boolean leavesHalfOfHeapFree(HeapAccount account, long bytes) {
         return HeapBudget.COMMANDS.usedBytes() - account.usedBytes() + bytes < account.bytesMax() / 2;
     }
 }

@@ -39,7 +39,7 @@ public final class Scripts implements AutoCloseable {
         this.timer = timer;
         this.busyReplyThresholdMs = busyReplyThresholdMs;
         var globals = new ScriptGlobals(version);
-        this.engines = ThreadLocal.withInitial(() -> new ScriptEngine(globals, runningScripts.newSlot()));
+        this.engines = ThreadLocal.withInitial(() -> new ScriptEngine(globals, runningScripts.newThreadSlot()));
     }
 
     /// The engine of the calling thread.
@@ -59,7 +59,7 @@ public final class Scripts implements AutoCloseable {
     interface Body extends ScriptCalls.Variables {
         boolean isFunction();
 
-        LuaRun begin(ScriptEngine engine);
+        LuaRun createRun(ScriptEngine engine);
 
         @Nullable
         Object[] run(LuaRun run);
@@ -84,7 +84,7 @@ public final class Scripts implements AutoCloseable {
         }
         // The arguments are copied for the script, and often again for the command that it calls.
         call.expectBytesCopied(2 * ScriptArguments.heapBytes(call));
-        if ((!history.isQuick() || call.control().isEventLoopHandedOff()) && call.mayMoveToWorker()) {
+        if ((!history.isFastEnoughForLoop() || call.control().isEventLoopHandedOff()) && call.mayMoveToWorker()) {
             throw OffloadException.INSTANCE;
         }
         if (isAtMemoryLimit() && !call.isReplicatedOrReplayed()) {
@@ -116,14 +116,14 @@ public final class Scripts implements AutoCloseable {
             call.dataAccess().requireHeapForMasterCommand(ScriptArguments.heapBytes(call));
         }
         var engine = engines.get();
-        var run = body.begin(engine);
+        var run = body.createRun(engine);
         boolean holdsAllSlots = bounds.locksAllSlots() || call.session().isInMulti(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsAllSlots);
         run.attach(script);
         if (acceptedQuota != null) {
-            run.setQuota(acceptedQuota, ScriptQuota.UNCHARGED_BYTES_MAX);
+            run.setQuota(acceptedQuota, ScriptQuota.UNACCOUNTED_BYTES_MAX);
         } else if (!call.isReplicatedOrReplayed()) {
-            engine.quota.begin(run);
+            engine.quota.applyTo(run);
         }
         engine.runningScriptSlot.begin(script);
         if (call.session().isOffloaded()) {
@@ -146,7 +146,7 @@ public final class Scripts implements AutoCloseable {
             var text = ScriptEngine.formatUncaughtError(error, name);
             throw CommandException.ofScript(text, ScriptEngine.isErrorAlreadyCounted(error.value()));
         } catch (LuaStopped stopped) {
-            throw script.stopError();
+            throw script.errorReplyAfterStop();
         } finally {
             body.end(run);
             engine.runningScriptSlot.end();
@@ -157,7 +157,7 @@ public final class Scripts implements AutoCloseable {
             }
             if (acceptedQuota != null) {
                 acceptedQuota.releaseAll();
-                if (acceptedQuota.hasRefused()) { // the script may have caught that error
+                if (acceptedQuota.hasRefusedAllocation()) { // the script may have caught that error
                     call.dataAccess().refuseIfApplyingMasterData();
                 }
             }
@@ -202,7 +202,7 @@ public final class Scripts implements AutoCloseable {
 
     @Override
     public void close() {
-        runningScripts.forEach(script -> script.run.stop());
+        runningScripts.forEach(script -> script.luaRun.stop());
         interrupter.close();
     }
 
@@ -213,7 +213,7 @@ public final class Scripts implements AutoCloseable {
         if (isAtMemoryLimit()) {
             for (var script : runningScripts.all()) {
                 if (System.nanoTime() - script.startedNs > TimeUnit.SECONDS.toNanos(1)) {
-                    script.stopForMemory();
+                    script.killForOutOfMemory();
                 }
             }
         }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The SHA1 that identifies a script. Its 40 lower-case hexadecimal digits are stored as ASCII bytes, eight in each
 /// `long`, in memory order.
-record Sha1(long first, long second, long third, long fourth, long fifth) {
+record Sha1(long hexChunk0, long hexChunk1, long hexChunk2, long hexChunk3, long hexChunk4) {
     private static final int HEX_LENGTH = 40;
     /// The ASCII bit that distinguishes lower case from upper case; digits have it, too.
     private static final long LOWER_CASE_BITS = 0x2020_2020_2020_2020L;
@@ -26,7 +26,7 @@ record Sha1(long first, long second, long third, long fourth, long fifth) {
     });
 
     /// Parses the SHA1 from a client, in either case; null if it is not valid.
-    static @Nullable Sha1 of(Slice name) {
+    static @Nullable Sha1 parseHex(Slice name) {
         if (name.length() != HEX_LENGTH) {
             return null;
         }
@@ -68,14 +68,18 @@ record Sha1(long first, long second, long third, long fourth, long fifth) {
 
     @Override
     public int hashCode() {
-        return Long.hashCode(first ^ second);
+        return Long.hashCode(hexChunk0 ^ hexChunk1);
     }
 
     /// Returns the 40 hexadecimal digits.
     @Override
     public String toString() {
         var digits = ByteBuffer.allocate(HEX_LENGTH).order(ByteOrder.nativeOrder());
-        digits.putLong(first).putLong(second).putLong(third).putLong(fourth).putLong(fifth);
+        digits.putLong(hexChunk0)
+                .putLong(hexChunk1)
+                .putLong(hexChunk2)
+                .putLong(hexChunk3)
+                .putLong(hexChunk4);
         return new String(digits.array(), StandardCharsets.US_ASCII);
     }
 }

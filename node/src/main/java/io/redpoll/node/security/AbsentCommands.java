@@ -9,7 +9,7 @@ import java.util.regex.Pattern;
 final class AbsentCommands {
     /// The subcommands of CLUSTER are here because some exist only in cluster mode, and those of CLIENT because a
     /// sentinel lacks them.
-    private static final Set<String> NAMES = Set.of("""
+    private static final Set<String> COMMAND_NAMES = Set.of("""
             @array
             arcount ardel ardelrange arget argetrange argrep arinfo arinsert arlastitems arlen armget armset arnext arop
             arring arscan arseek arset increx trimslots xnack
@@ -37,7 +37,7 @@ final class AbsentCommands {
     ///
     /// @param name in lower case; a category has its at sign
     static boolean contains(String name, CommandTable table) {
-        return NAMES.contains(name)
+        return COMMAND_NAMES.contains(name)
                 || MODULE_COMMAND_PATTERN.matcher(name).matches()
                 || table.allCommands().stream().anyMatch(command -> command.name.equals(name));
     }

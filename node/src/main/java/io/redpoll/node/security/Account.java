@@ -25,17 +25,17 @@ record Account(
         boolean skipsSanitizing,
         Permissions permissions,
         List<Permissions> selectors) {
-    static final Account NEW = new Account(false, false, List.of(), false, Permissions.NONE, List.of());
+    static final Account NEW_USER = new Account(false, false, List.of(), false, Permissions.NONE, List.of());
 
     /// A new user with `acl-pubsub-default allchannels`.
-    static final Account NEW_WITH_ALL_CHANNELS =
-            NEW.withPermissions(Permissions.NONE.withChannels(ChannelRules.EVERYTHING), List.of());
+    static final Account NEW_USER_WITH_ALL_CHANNELS =
+            NEW_USER.withPermissions(Permissions.NONE.withChannels(ChannelRules.EVERYTHING), List.of());
 
     /// The default user if nothing is configured.
     static final Account UNRESTRICTED = new Account(true, true, List.of(), false, Permissions.EVERYTHING, List.of());
 
     /// The heap size of the hash of a password.
-    private static final long HASH_BYTES = 112;
+    private static final long PASSWORD_HASH_HEAP_BYTES = 112;
 
     private static final String INVALID_HASH_MESSAGE =
             "The password hash must be exactly 64 characters and contain only lowercase hexadecimal characters";
@@ -50,10 +50,10 @@ record Account(
         }
         var operand = rule.substring(1);
         return switch (rule.charAt(0)) {
-            case '>' -> withHash(hash(operand));
-            case '#' -> withHash(requireValidHash(operand));
-            case '<' -> withoutHash(hash(operand));
-            case '!' -> withoutHash(requireValidHash(operand));
+            case '>' -> withPasswordHash(hash(operand));
+            case '#' -> withPasswordHash(requireValidHash(operand));
+            case '<' -> withoutPasswordHash(hash(operand));
+            case '!' -> withoutPasswordHash(requireValidHash(operand));
             case '(' -> withSelector(operand, table, initial);
             default -> withKeywordRule(rule, table, initial);
         };
@@ -65,8 +65,8 @@ record Account(
             case "off" -> withEnabled(false);
             case "nopass" -> new Account(isEnabled, true, List.of(), skipsSanitizing, permissions, selectors);
             case "resetpass" -> new Account(isEnabled, false, List.of(), skipsSanitizing, permissions, selectors);
-            case "skip-sanitize-payload" -> withSanitizing(false);
-            case "sanitize-payload" -> withSanitizing(true);
+            case "skip-sanitize-payload" -> withPayloadSanitizing(false);
+            case "sanitize-payload" -> withPayloadSanitizing(true);
             case "clearselectors" -> withPermissions(permissions, List.of());
             case "reset" -> initial;
             default -> withPermissions(permissions.withRule(rule, table), selectors);
@@ -77,7 +77,7 @@ record Account(
         return new Account(enabled, takesAnyPassword, passwordHashes, skipsSanitizing, permissions, selectors);
     }
 
-    private Account withSanitizing(boolean sanitizes) {
+    private Account withPayloadSanitizing(boolean sanitizes) {
         return new Account(isEnabled, takesAnyPassword, passwordHashes, !sanitizes, permissions, selectors);
     }
 
@@ -104,7 +104,7 @@ record Account(
         return withPermissions(permissions, List.copyOf(next));
     }
 
-    private Account withHash(String hash) throws RuleException {
+    private Account withPasswordHash(String hash) throws RuleException {
         var next = new ArrayList<>(passwordHashes);
         if (!next.contains(hash)) {
             Permissions.requireBelowRuleLimit(next.size());
@@ -113,7 +113,7 @@ record Account(
         return new Account(isEnabled, false, List.copyOf(next), skipsSanitizing, permissions, selectors);
     }
 
-    private Account withoutHash(String hash) throws RuleException {
+    private Account withoutPasswordHash(String hash) throws RuleException {
         var next = new ArrayList<>(passwordHashes);
         if (!next.remove(hash)) {
             throw new RuleException("The password you are trying to remove from the user does not exist");
@@ -161,7 +161,7 @@ record Account(
     /// An account that can log in with any of these passwords, and has no permissions.
     ///
     /// @param passwords with one character for each byte
-    static Account withoutPermissions(List<String> passwords) {
+    static Account loginOnlyAccount(List<String> passwords) {
         var hashes = passwords.stream().map(Account::hash).toList();
         return new Account(true, false, hashes, false, Permissions.NONE, List.of());
     }
@@ -181,12 +181,12 @@ record Account(
 
     /// An estimate of the heap that the account takes.
     long heapBytes() {
-        return HASH_BYTES * passwordHashes.size()
+        return PASSWORD_HASH_HEAP_BYTES * passwordHashes.size()
                 + permissions.heapBytes()
                 + selectors.stream().mapToLong(Permissions::heapBytes).sum();
     }
 
-    /// The format of ACL LIST: the rules that create this account from [#NEW].
+    /// The format of ACL LIST: the rules that create this account from [#NEW_USER].
     @Override
     public String toString() {
         var words = new ArrayList<>(flags());

@@ -31,7 +31,7 @@ public final class AclCommands implements Family {
     private static final int DEFAULT_LOG_COUNT = 10;
 
     /// How many copies of a user's text can exist while a reply is written.
-    private static final int TEXT_COPIES = 4;
+    private static final int RULE_TEXT_COPIES_PER_REPLY = 4;
 
     private static final String NO_ACL_FILE_MESSAGE =
             "This Redis instance is not configured to use an ACL file. You may want to specify users via the ACL SETUSER"
@@ -109,7 +109,7 @@ public final class AclCommands implements Family {
             reply.nil();
             return;
         }
-        call.memory().reserveHeap(TEXT_COPIES * user.heapBytes());
+        call.memory().reserveHeap(RULE_TEXT_COPIES_PER_REPLY * user.heapBytes());
         var account = user.account();
         reply.map(7);
         reply.bulk("flags");
@@ -118,17 +118,17 @@ public final class AclCommands implements Family {
         reply.bulk("passwords");
         reply.array(account.passwordHashes().size());
         account.passwordHashes().forEach(reply::bulk);
-        write(account.permissions(), reply);
+        writePermissions(account.permissions(), reply);
         reply.bulk("selectors");
         reply.array(account.selectors().size());
         for (var selector : account.selectors()) {
             reply.map(4);
-            write(selector, reply);
+            writePermissions(selector, reply);
         }
     }
 
     /// Writes the map fields `commands`, `keys`, `channels` and `databases`.
-    private static void write(Permissions permissions, RespWriter reply) {
+    private static void writePermissions(Permissions permissions, RespWriter reply) {
         reply.bulk("commands");
         reply.bulk(permissions.commands().toString());
         reply.bulk("keys");
@@ -152,7 +152,7 @@ public final class AclCommands implements Family {
     void aclList(Call call) {
         var all = users.all();
         long largestBytes = all.stream().mapToLong(AclUser::heapBytes).max().orElse(0);
-        call.memory().reserveHeap(TEXT_COPIES * largestBytes);
+        call.memory().reserveHeap(RULE_TEXT_COPIES_PER_REPLY * largestBytes);
         call.reply().array(all.size());
         all.forEach(user -> call.reply().bulk(latin1Bytes(user.toString())));
     }
@@ -251,12 +251,12 @@ public final class AclCommands implements Family {
         if (call.count() > 2) {
             count = Math.clamp(call.longAt(2), 0, Integer.MAX_VALUE);
         }
-        var entries = log.latest((int) count);
+        var entries = log.latestEntries((int) count);
         call.reply().array(entries.size());
-        entries.forEach(entry -> write(entry, call));
+        entries.forEach(entry -> writeLogEntry(entry, call));
     }
 
-    private static void write(AclLog.Entry entry, Call call) {
+    private static void writeLogEntry(AclLog.Entry entry, Call call) {
         var reply = call.reply();
         reply.map(10);
         reply.bulk("count");
@@ -266,7 +266,7 @@ public final class AclCommands implements Family {
         reply.bulk("context");
         reply.bulk(Ascii.toLowerCase(entry.context().name()));
         reply.bulk("object");
-        reply.bulk(latin1Bytes(entry.object()));
+        reply.bulk(latin1Bytes(entry.deniedObject()));
         reply.bulk("username");
         reply.bulk(latin1Bytes(entry.user()));
         reply.bulk("age-seconds");
@@ -305,8 +305,8 @@ public final class AclCommands implements Family {
         if (!meant.acceptsArgumentCount(call.count() - 3)) {
             throw CommandException.wrongNumberOfArguments(meant.name);
         }
-        var denial =
-                user.findDenial(meant, call.from(3), call.session().db(), call.keyPositions(), PatternMatcher.begin());
+        var denial = user.findDenial(
+                meant, call.from(3), call.session().db(), call.keyPositions(), PatternMatcher.beginCheck());
         if (denial == null) {
             call.reply().ok();
         } else {
@@ -323,7 +323,7 @@ public final class AclCommands implements Family {
     /// that subscribe to a channel which is no longer allowed.
     void aclLoad(Call call) {
         try {
-            userChanges.loadAclFile(call, requireFile(), commandTable.get());
+            userChanges.loadAclFile(call, requireAclFile(), commandTable.get());
         } catch (IOException e) {
             throw CommandException.error("Error loading ACLs, opening file: " + e.getMessage());
         }
@@ -338,7 +338,7 @@ public final class AclCommands implements Family {
     /// Replies with OK when the file is on disk.
     void aclSave(Call call) {
         try {
-            userChanges.saveAclFile(requireFile());
+            userChanges.saveAclFile(requireAclFile());
         } catch (IOException e) {
             throw CommandException.error(
                     "There was an error trying to save the ACLs. Please check the server logs for more"
@@ -347,7 +347,7 @@ public final class AclCommands implements Family {
         call.reply().ok();
     }
 
-    private AclFile requireFile() {
+    private AclFile requireAclFile() {
         var file = userChanges.aclFile();
         if (file == null) {
             throw CommandException.error(NO_ACL_FILE_MESSAGE);

@@ -21,7 +21,7 @@ public final class AclFile {
     /// Returns the name and the rules of each line.
     ///
     /// @throws CommandException with the first line that is not valid
-    public List<List<String>> read() throws IOException {
+    public List<List<String>> readUserLines() throws IOException {
         var users = new ArrayList<List<String>>();
         var text = Files.readAllLines(path, StandardCharsets.ISO_8859_1);
         for (int i = 0; i < text.size(); i++) {
@@ -31,7 +31,7 @@ public final class AclFile {
             }
             var words = List.of(line.split("\\s+"));
             if (words.size() < 2 || !words.getFirst().equals("user")) {
-                throw error((i + 1) + ": should start with user keyword, followed by the username");
+                throw unusableFileError((i + 1) + ": should start with user keyword, followed by the username");
             }
             users.add(words.subList(1, words.size()));
         }
@@ -39,7 +39,7 @@ public final class AclFile {
     }
 
     /// An error that says why the file cannot be used.
-    CommandException error(String reason) {
+    CommandException unusableFileError(String reason) {
         return CommandException.error(path + ":" + reason
                 + ". WARNING: ACL errors detected, no change to the previously active ACL rules was performed");
     }

@@ -22,7 +22,7 @@ public final class AclLog {
     private final Clock clock;
     private final AuditLog auditLog;
     private final RecentEntries<Entry> entries = new RecentEntries<>(
-            entry -> (long) entry.object.length() + entry.user.length() + entry.clientInfo.length());
+            entry -> (long) entry.deniedObject.length() + entry.user.length() + entry.clientInfo.length());
     private final Map<Denial.Reason, LongAdder> denialCounts = new EnumMap<>(Denial.Reason.class);
     private long nextId;
 
@@ -34,7 +34,7 @@ public final class AclLog {
             long count,
             Denial.Reason reason,
             Authorization.Context context,
-            String object,
+            String deniedObject,
             String user,
             long createdMs,
             long updatedMs,
@@ -42,7 +42,7 @@ public final class AclLog {
         boolean isSameDenial(Denial denial, Authorization.Context otherContext, String otherUser) {
             return reason == denial.reason()
                     && context == otherContext
-                    && object.equals(denial.object())
+                    && deniedObject.equals(denial.deniedObject())
                     && user.equals(otherUser);
         }
     }
@@ -94,7 +94,7 @@ public final class AclLog {
                                     1,
                                     denial.reason(),
                                     context,
-                                    denial.object(),
+                                    denial.deniedObject(),
                                     user,
                                     nowMs,
                                     nowMs,
@@ -104,7 +104,7 @@ public final class AclLog {
                                     before.count + 1,
                                     before.reason,
                                     context,
-                                    before.object,
+                                    before.deniedObject,
                                     user,
                                     before.createdMs,
                                     nowMs,
@@ -114,7 +114,7 @@ public final class AclLog {
     }
 
     /// The latest entries, at most `count`.
-    synchronized List<Entry> latest(int count) {
+    synchronized List<Entry> latestEntries(int count) {
         return entries.latest(count);
     }
 

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// A user that ACL rules describe. The object stays the same as long as the user exists; sessions refer to it.
 public final class AclUser implements Authorization.UserWithRules {
     private static final int OBJECT_OVERHEAD_BYTES = 192;
-    private static final int REMOVED_NAME_LENGTH_MAX = 256;
+    private static final int NAME_LENGTH_AFTER_REMOVAL_MAX = 256;
 
     private final AclLog log;
     private volatile String name;
@@ -29,10 +29,10 @@ public final class AclUser implements Authorization.UserWithRules {
 
     private volatile long heapBytes;
 
-    /// The result of [#configWords()], which the configuration shares. Each change asks for the words of all
+    /// The result of [#configLineTokens()], which the configuration shares. Each change asks for the words of all
     /// users.
     @GuardedBy("this")
-    private @Nullable List<String> configWords;
+    private @Nullable List<String> configLineTokens;
 
     AclUser(String name, AclLog log, Account account) {
         this.name = name;
@@ -57,7 +57,7 @@ public final class AclUser implements Authorization.UserWithRules {
     }
 
     synchronized void setAccount(Account next) {
-        configWords = null;
+        configLineTokens = null;
         // A command that runs at the same time is checked by the old rules or by the new ones, but never unchecked.
         isUnrestricted = false;
         account = next;
@@ -69,8 +69,8 @@ public final class AclUser implements Authorization.UserWithRules {
     /// or that logs in just now, still refers to it.
     void shrinkAfterRemoval() {
         var fullName = name;
-        name = fullName.substring(0, Math.min(fullName.length(), REMOVED_NAME_LENGTH_MAX));
-        setAccount(Account.NEW);
+        name = fullName.substring(0, Math.min(fullName.length(), NAME_LENGTH_AFTER_REMOVAL_MAX));
+        setAccount(Account.NEW_USER);
     }
 
     /// The heap that a user takes without its rules. The configuration has a second copy of its text, and
@@ -102,7 +102,7 @@ public final class AclUser implements Authorization.UserWithRules {
         }
         var transaction = context == Context.MULTI ? call.session().transaction() : null;
         int database = transaction == null ? call.session().db() : transaction.database();
-        var matcher = PatternMatcher.begin(call);
+        var matcher = PatternMatcher.beginCheck(call);
         var denial = findDenial(call.command(), call, database, call.keyPositions(), matcher);
         if (denial == null) {
             return null;
@@ -115,7 +115,7 @@ public final class AclUser implements Authorization.UserWithRules {
                 context == Context.EXEC ? Context.MULTI : context,
                 name,
                 call.session().delegation().originSession());
-        return denial.error(name, context);
+        return denial.toClientError(name, context);
     }
 
     /// Why the user may not run a command; null if it may.
@@ -138,7 +138,7 @@ public final class AclUser implements Authorization.UserWithRules {
     /// Whether the user may subscribe to a channel or to a pattern.
     public boolean maySubscribe(Slice name, boolean isPattern) {
         var now = account;
-        var matcher = PatternMatcher.begin();
+        var matcher = PatternMatcher.beginCheck();
         return now.permissions().channels().allowsChannel(name, isPattern, matcher)
                 || now.selectors().stream()
                         .anyMatch(selector -> selector.channels().allowsChannel(name, isPattern, matcher));
@@ -147,14 +147,19 @@ public final class AclUser implements Authorization.UserWithRules {
     @Override
     public boolean mayRun(Call call) {
         return isUnrestricted
-                || findDenial(call.command(), call, call.session().db(), call.keyPositions(), PatternMatcher.begin())
+                || findDenial(
+                                call.command(),
+                                call,
+                                call.session().db(),
+                                call.keyPositions(),
+                                PatternMatcher.beginCheck())
                         == null;
     }
 
     @Override
     public boolean mayReadEveryKey(Call call) {
         var now = account;
-        var matcher = PatternMatcher.begin();
+        var matcher = PatternMatcher.beginCheck();
         return mayReadEveryKey(now.permissions(), call, matcher)
                 || now.selectors().stream().anyMatch(selector -> mayReadEveryKey(selector, call, matcher));
     }
@@ -171,12 +176,12 @@ public final class AclUser implements Authorization.UserWithRules {
     }
 
     /// The words of [#nameAndRules()], decoded as [LosslessUtf8].
-    synchronized List<String> configWords() {
-        if (configWords == null) {
+    synchronized List<String> configLineTokens() {
+        if (configLineTokens == null) {
             var text = LosslessUtf8.decode(nameAndRules().getBytes(StandardCharsets.ISO_8859_1));
-            configWords = List.of(text.split(" "));
+            configLineTokens = List.of(text.split(" "));
         }
-        return configWords;
+        return configLineTokens;
     }
 
     /// The user in the format of ACL LIST, which is also the format of a line in the ACL file.

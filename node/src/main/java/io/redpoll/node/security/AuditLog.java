@@ -35,7 +35,7 @@ public final class AuditLog implements AutoCloseable {
     private static final int LINE_OVERHEAD_BYTES = 64;
 
     /// Refusals need no rights, so they must not fill the disk. This is enough for about 800 usual lines.
-    static final int REFUSAL_CHARACTERS_PER_MINUTE_MAX = 128 << 10;
+    static final int DENIAL_CHARS_PER_MINUTE_MAX = 128 << 10;
 
     /// Marks the end of the queue, for the writing thread.
     private static final String END_OF_QUEUE = "";
@@ -48,9 +48,8 @@ public final class AuditLog implements AutoCloseable {
 
     // Separate, so that a client without a login cannot hide what users were refused.
     private final LogThrottle refusedLoginThrottle =
-            new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
-    private final LogThrottle refusalThrottle =
-            new LogThrottle(MonotonicClock.SYSTEM, REFUSAL_CHARACTERS_PER_MINUTE_MAX);
+            new LogThrottle(MonotonicClock.SYSTEM, DENIAL_CHARS_PER_MINUTE_MAX);
+    private final LogThrottle denialThrottle = new LogThrottle(MonotonicClock.SYSTEM, DENIAL_CHARS_PER_MINUTE_MAX);
 
     private final LogThrottle writeErrorThrottle = new LogThrottle(MonotonicClock.SYSTEM);
 
@@ -68,7 +67,7 @@ public final class AuditLog implements AutoCloseable {
     public AuditLog(Path path, Clock clock) throws IOException {
         this.clock = clock;
         var file = PrivateFiles.open(path, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
-        writerThread = Thread.ofPlatform().name("audit-log").daemon().start(() -> write(file));
+        writerThread = Thread.ofPlatform().name("audit-log").daemon().start(() -> runWriterLoop(file));
     }
 
     public boolean isEnabled() {
@@ -93,8 +92,8 @@ public final class AuditLog implements AutoCloseable {
         if (isEnabled()) {
             var entry = newEntry("refusal", client);
             entry.addProperty("reason", denial.reason().logName());
-            entry.addProperty("object", decodeAsUtf8(denial.object()));
-            enqueueThrottled(entry.toString(), refusalThrottle);
+            entry.addProperty("object", decodeAsUtf8(denial.deniedObject()));
+            enqueueThrottled(entry.toString(), denialThrottle);
         }
     }
 
@@ -145,16 +144,16 @@ public final class AuditLog implements AutoCloseable {
         return LINE_OVERHEAD_BYTES + 2L * line.length();
     }
 
-    private void write(FileChannel file) {
+    private void runWriterLoop(FileChannel file) {
         try (file) {
             for (var line = queuedLines.take(); !line.equals(END_OF_QUEUE); line = queuedLines.take()) {
                 heapAccount.release(heapBytesOf(line));
-                writeLostCount(file);
+                writeDroppedLineCount(file);
                 if (!tryWrite(file, line)) {
                     droppedLines.incrementAndGet();
                 }
             }
-            writeLostCount(file);
+            writeDroppedLineCount(file);
         } catch (IOException e) {
             LOG.log(Level.SEVERE, "Cannot close the audit log: {0}", e.getMessage());
         } catch (InterruptedException e) {
@@ -162,7 +161,7 @@ public final class AuditLog implements AutoCloseable {
         }
     }
 
-    private void writeLostCount(FileChannel file) {
+    private void writeDroppedLineCount(FileChannel file) {
         long missing = droppedLines.get();
         if (missing > 0 && tryWrite(file, "{\"event\":\"lost\",\"lines\":" + missing + "}")) {
             droppedLines.addAndGet(-missing);

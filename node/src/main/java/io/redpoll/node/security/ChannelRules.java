@@ -10,7 +10,7 @@ final class ChannelRules {
     static final ChannelRules NONE = new ChannelRules(false, List.of());
     static final ChannelRules EVERYTHING = new ChannelRules(true, List.of());
 
-    private static final String PATTERN_AFTER_ALL_ERROR =
+    private static final String PATTERN_AFTER_ALLCHANNELS_ERROR =
             "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid"
                     + " and does not have any effect. Try 'resetchannels' to start with an empty list of channels";
 
@@ -48,7 +48,7 @@ final class ChannelRules {
             return EVERYTHING;
         }
         if (allowsAll) {
-            throw new RuleException(PATTERN_AFTER_ALL_ERROR);
+            throw new RuleException(PATTERN_AFTER_ALLCHANNELS_ERROR);
         }
         Permissions.requireValidName(pattern);
         if (patterns.stream().anyMatch(known -> known.text.equals(pattern))) {

@@ -40,7 +40,7 @@ final class CommandRules {
     private final long heapBytes;
 
     /// The ids of the allowed commands; not used if all are allowed.
-    private final BitSet allowedIds;
+    private final BitSet allowedCommandIds;
 
     /// The first arguments for which a command is allowed, by the command's id.
     private final Map<Integer, List<String>> allowedFirstArguments;
@@ -49,9 +49,12 @@ final class CommandRules {
     private final List<Rule> rules;
 
     private CommandRules(
-            boolean allowsAll, BitSet allowedIds, Map<Integer, List<String>> allowedFirstArguments, List<Rule> rules) {
+            boolean allowsAll,
+            BitSet allowedCommandIds,
+            Map<Integer, List<String>> allowedFirstArguments,
+            List<Rule> rules) {
         this.allowsAll = allowsAll;
-        this.allowedIds = allowedIds;
+        this.allowedCommandIds = allowedCommandIds;
         this.allowedFirstArguments = allowedFirstArguments;
         this.rules = rules;
         this.heapBytes = rules.stream().mapToLong(Rule::heapBytes).sum();
@@ -74,7 +77,7 @@ final class CommandRules {
 
     /// Whether a command is allowed with any arguments.
     boolean allowsWithAnyArguments(Command command) {
-        return allowsAll || command.has(Flag.NO_AUTH) || allowedIds.get(command.id());
+        return allowsAll || command.has(Flag.NO_AUTH) || allowedCommandIds.get(command.id());
     }
 
     /// Returns these rules with one more rule applied.
@@ -90,7 +93,7 @@ final class CommandRules {
         if (allowsAll) {
             next.set(0, table.allCommands().size());
         } else {
-            next.or(allowedIds);
+            next.or(allowedCommandIds);
         }
         var words = new HashMap<>(allowedFirstArguments);
         var category = findCategory(name);
@@ -137,14 +140,14 @@ final class CommandRules {
         int bar = name.indexOf('|');
         var command = bar < 0 ? null : table.find(name.substring(0, bar));
         if (command == null || !allows) {
-            throw new RuleException(RuleException.UNKNOWN_COMMAND);
+            throw new RuleException(RuleException.UNKNOWN_COMMAND_MESSAGE);
         }
         int secondBar = name.indexOf('|', bar + 1);
         if (secondBar > 0 && table.find(name.substring(0, secondBar)) != null) {
             throw new RuleException("Allowing first-arg of a subcommand is not supported");
         }
         if (secondBar > 0 || command.hasSubcommands()) {
-            throw new RuleException(RuleException.UNKNOWN_COMMAND);
+            throw new RuleException(RuleException.UNKNOWN_COMMAND_MESSAGE);
         }
         if (bar == name.length() - 1) {
             throw RuleException.syntaxError();

@@ -42,10 +42,10 @@ public final class ConfiguredUsers {
                 indexByName(users.all().stream().map(AclUser::nameAndRules).toList());
         configuredLines = new TreeMap<>(linesAtStart);
         if (!describesDefault) {
-            configuredLines.remove(Users.DEFAULT_NAME);
+            configuredLines.remove(Users.DEFAULT_USER_NAME);
         }
         if (!Files.exists(file)) {
-            write();
+            writeFile();
             return;
         }
         var loaded = indexByName(Files.readAllLines(file, StandardCharsets.ISO_8859_1));
@@ -69,7 +69,7 @@ public final class ConfiguredUsers {
     }
 
     /// Applies the edits to the lines of the cluster's users.
-    List<String> withEdits(List<String> lines) {
+    List<String> applyEditsTo(List<String> lines) {
         var users = indexByName(lines);
         editedNames.forEach(name -> users.compute(name, (same, line) -> linesAtStart.get(name)));
         return List.copyOf(users.values());
@@ -95,7 +95,7 @@ public final class ConfiguredUsers {
 
     private void saveOrWarn() {
         try {
-            write();
+            writeFile();
         } catch (IOException e) {
             LOG.log(
                     Level.WARNING,
@@ -104,7 +104,7 @@ public final class ConfiguredUsers {
         }
     }
 
-    private void write() throws IOException {
+    private void writeFile() throws IOException {
         DurableFile.write(file, String.join("\n", configuredLines.values()).getBytes(StandardCharsets.ISO_8859_1));
     }
 }

@@ -67,7 +67,7 @@ final class DatabaseRules {
     /// Parses a rule with databases, which replaces the previous one.
     ///
     /// @param numbers the database numbers, separated by commas
-    static DatabaseRules of(String numbers) throws RuleException {
+    static DatabaseRules parse(String numbers) throws RuleException {
         var databases = new LinkedHashSet<Integer>();
         for (var number : numbers.split(",", -1)) {
             if (!number.matches("\\d{1,9}")) {

@@ -8,9 +8,9 @@ import java.nio.charset.StandardCharsets;
 
 /// Why a user may not run a command.
 ///
-/// @param object the command, key or channel, with one character for each byte
+/// @param deniedObject the command, key or channel, with one character for each byte
 /// @param argumentIndex index among the arguments; 0 for the command
-public record Denial(Reason reason, String object, int argumentIndex) {
+public record Denial(Reason reason, String deniedObject, int argumentIndex) {
     /// The reasons, ordered by importance: if several selectors refuse a command, ACL LOG shows the last one of this
     /// list.
     public enum Reason {
@@ -31,10 +31,10 @@ public record Denial(Reason reason, String object, int argumentIndex) {
                     + " is no longer allowed for the following reason: ";
 
     /// How many bytes of a long name are kept.
-    private static final int OBJECT_BYTES_MAX = 1024;
+    private static final int OBJECT_NAME_BYTES_MAX = 1024;
 
     static Denial of(Reason reason, Slice name, int argumentIndex) {
-        var begin = new Slice().point(name.address(), Math.min(name.length(), OBJECT_BYTES_MAX));
+        var begin = new Slice().point(name.address(), Math.min(name.length(), OBJECT_NAME_BYTES_MAX));
         return new Denial(reason, new String(begin.toBytes(), StandardCharsets.ISO_8859_1), argumentIndex);
     }
 
@@ -47,11 +47,11 @@ public record Denial(Reason reason, String object, int argumentIndex) {
     /// The error for the client.
     ///
     /// @param user the user's name, with one character for each byte
-    CommandException error(String user, Authorization.Context context) {
+    CommandException toClientError(String user, Authorization.Context context) {
         return CommandException.ofLatin1(
                 switch (context) {
                     case LUA -> "ERR ACL failure in script: " + errorText(user);
-                    case EXEC -> RULES_CHANGED_PREFIX + textForChangedRules();
+                    case EXEC -> RULES_CHANGED_PREFIX + errorTextAfterRuleChange();
                     default -> "NOPERM " + errorText(user);
                 });
     }
@@ -65,7 +65,7 @@ public record Denial(Reason reason, String object, int argumentIndex) {
         };
     }
 
-    private String textForChangedRules() {
+    private String errorTextAfterRuleChange() {
         return switch (reason) {
             case KEY -> "no permission to touch the specified keys";
             case CHANNEL -> "no permission to access one of the channels used as arguments";
@@ -78,10 +78,10 @@ public record Denial(Reason reason, String object, int argumentIndex) {
     String dryRunExplanation(String user) {
         return "User " + user + " has no permissions to "
                 + switch (reason) {
-                    case KEY -> "access the '" + object + "' key";
-                    case CHANNEL -> "access the '" + object + "' channel";
+                    case KEY -> "access the '" + deniedObject + "' key";
+                    case CHANNEL -> "access the '" + deniedObject + "' channel";
                     case DATABASE -> "access database";
-                    default -> "run the '" + object + "' command";
+                    default -> "run the '" + deniedObject + "' command";
                 };
     }
 }

@@ -12,7 +12,7 @@ final class KeyRules {
     static final KeyRules NONE = new KeyRules(false, List.of());
     static final KeyRules EVERYTHING = new KeyRules(true, List.of());
 
-    private static final String PATTERN_AFTER_ALL_ERROR =
+    private static final String PATTERN_AFTER_ALLKEYS_ERROR =
             "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid"
                     + " and does not have any effect. Try 'resetkeys' to start with an empty list of patterns";
 
@@ -73,7 +73,7 @@ final class KeyRules {
             return EVERYTHING;
         }
         if (allowsAll) {
-            throw new RuleException(PATTERN_AFTER_ALL_ERROR);
+            throw new RuleException(PATTERN_AFTER_ALLKEYS_ERROR);
         }
         Permissions.requireValidName(pattern);
         var next = new ArrayList<Rule>();

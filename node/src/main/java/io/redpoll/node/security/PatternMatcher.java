@@ -22,10 +22,10 @@ final class PatternMatcher {
     private static final long OFFLOAD_WORK_THRESHOLD = 1 << 19;
 
     /// Above this work, nothing matches any more.
-    private static final long WORK_MAX = 1 << 26;
+    private static final long WORK_BUDGET = 1 << 26;
 
     /// The same for a command that has left its event loop.
-    private static final long OFFLOADED_WORK_MAX = 1L << 31;
+    private static final long OFFLOADED_WORK_BUDGET = 1L << 31;
 
     private static final ThreadLocal<PatternMatcher> THREAD_MATCHER = ThreadLocal.withInitial(PatternMatcher::new);
 
@@ -33,25 +33,25 @@ final class PatternMatcher {
     private MemorySegment patternBuffer = Arena.ofAuto().allocate(256);
     private @Nullable Call offloadableCall;
     private long workSpent;
-    private long workMax;
+    private long workBudget;
 
     private PatternMatcher() {}
 
     /// Begins a check that stays on this thread.
-    static PatternMatcher begin() {
+    static PatternMatcher beginCheck() {
         var matcher = THREAD_MATCHER.get();
         matcher.offloadableCall = null;
         matcher.workSpent = 0;
-        matcher.workMax = WORK_MAX;
+        matcher.workBudget = WORK_BUDGET;
         return matcher;
     }
 
     /// Begins the check of a command that has not run yet. A match may then throw as [Call#expectWork(long)] does.
-    static PatternMatcher begin(Call call) {
-        var matcher = begin();
+    static PatternMatcher beginCheck(Call call) {
+        var matcher = beginCheck();
         var session = call.session();
         if (session.isOffloaded()) {
-            matcher.workMax = OFFLOADED_WORK_MAX;
+            matcher.workBudget = OFFLOADED_WORK_BUDGET;
         } else if (call.command().mayMoveToWorker() && !call.command().has(Flag.BLOCKING)) {
             // A worker thread does not apply the rules for subscribers and monitors, which follow this check.
             matcher.offloadableCall = session.subscriptions().isSubscriber()
@@ -89,7 +89,7 @@ final class PatternMatcher {
     }
 
     boolean isWorkLimitExceeded() {
-        return workSpent > workMax;
+        return workSpent > workBudget;
     }
 
     private Slice copyOffHeap(GlobPattern pattern) {

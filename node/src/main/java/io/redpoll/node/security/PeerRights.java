@@ -46,7 +46,7 @@ public final class PeerRights {
             this.commandsByRight = commandsByRight;
         }
 
-        private boolean isOnlyForMembers(Right right) {
+        private boolean requiresClusterMembership(Right right) {
             return right == Right.CLUSTER || right == Right.CONTROL || (right == Right.FAILOVER && this != NODE);
         }
     }
@@ -62,7 +62,7 @@ public final class PeerRights {
     }
 
     /// The rights of a user, which follow later changes of its rules.
-    public PeerUser of(AclUser user) {
+    public PeerUser toPeerUser(AclUser user) {
         return right -> refusalReason(user, right);
     }
 
@@ -70,7 +70,7 @@ public final class PeerRights {
         if (user.name().equals(PeerLogin.CLUSTER_USER)) {
             return users.hasClusterSecret() ? null : "NOPERM cluster-secret is no longer set there";
         }
-        if (users.hasClusterSecret() && kind.isOnlyForMembers(right)) {
+        if (users.hasClusterSecret() && kind.requiresClusterMembership(right)) {
             return "NOPERM Only a process that knows cluster-secret may do this";
         }
         var names = kind.commandsByRight.get(right);
@@ -96,7 +96,7 @@ public final class PeerRights {
     ///
     /// @param lines each a name followed by its rules
     /// @param login how this node logs in at the others
-    public boolean wouldKeepNodeLogin(List<String> lines, PeerLogin login) {
+    public boolean wouldNodesStillAuthenticate(List<String> lines, PeerLogin login) {
         var present = users.all().stream().map(AclUser::nameAndRules).toList();
         return login.user().equals(PeerLogin.CLUSTER_USER)
                 || acceptsNodeLogin(lines, login)
@@ -106,11 +106,11 @@ public final class PeerRights {
     private boolean acceptsNodeLogin(List<String> lines, PeerLogin login) {
         var words = lines.stream().map(line -> List.of(line.split(" ", -1))).toList();
         var accounts = users.parseAccounts(words, commandTable.get());
-        var account = accounts.get(login.user().isEmpty() ? Users.DEFAULT_NAME : Users.toLatin1(login.user()));
+        var account = accounts.get(login.user().isEmpty() ? Users.DEFAULT_USER_NAME : Users.toLatin1(login.user()));
         if (login.password().isEmpty()
                 || account == null
                 || !account.acceptsPassword(Users.toLatin1(login.password()))) {
-            account = accounts.get(Users.DEFAULT_NAME);
+            account = accounts.get(Users.DEFAULT_USER_NAME);
             if (account == null || !account.isEnabled() || !account.takesAnyPassword()) {
                 return false;
             }

@@ -103,7 +103,7 @@ record Permissions(CommandRules commands, KeyRules keys, ChannelRules channels, 
                 if (!word.startsWith("db=")) {
                     throw RuleException.syntaxError();
                 }
-                yield withDatabases(DatabaseRules.of(word.substring("db=".length())));
+                yield withDatabases(DatabaseRules.parse(word.substring("db=".length())));
             }
         };
     }

@@ -2,8 +2,8 @@ package io.redpoll.node.security;
 
 /// Thrown for an invalid ACL rule. The message is that of Redis.
 public final class RuleException extends Exception {
-    static final String SYNTAX = "Syntax error";
-    static final String UNKNOWN_COMMAND = "Unknown command or category name in ACL";
+    static final String SYNTAX_ERROR_MESSAGE = "Syntax error";
+    static final String UNKNOWN_COMMAND_MESSAGE = "Unknown command or category name in ACL";
 
     RuleException(String reason) {
         super(reason, null, false, false);
@@ -15,6 +15,6 @@ public final class RuleException extends Exception {
     }
 
     static RuleException syntaxError() {
-        return new RuleException(SYNTAX);
+        return new RuleException(SYNTAX_ERROR_MESSAGE);
     }
 }

@@ -42,9 +42,9 @@ public final class UserChanges {
     private static final Logger LOG = Logger.getLogger(UserChanges.class.getName());
 
     /// How many other changes may overtake a proposal before it fails.
-    private static final int CONFLICTS_MAX = 1000;
+    private static final int CONFLICT_RETRIES_MAX = 1000;
 
-    private static final long RETRY_SECONDS = 1;
+    private static final long RETRY_DELAY_SECONDS = 1;
 
     /// The heap memory of a string in a list, without its characters.
     private static final long LINE_OVERHEAD_BYTES = 56;
@@ -57,7 +57,7 @@ public final class UserChanges {
     private final Cluster cluster;
 
     private final Object fileLock = new Object();
-    private final AtomicBoolean isPublishingEdits = new AtomicBoolean();
+    private final AtomicBoolean isProposingLocalEdits = new AtomicBoolean();
     private final AtomicReference<CompletableFuture<@Nullable String>> lastChange =
             new AtomicReference<>(CompletableFuture.<@Nullable String>completedFuture(null));
 
@@ -65,7 +65,7 @@ public final class UserChanges {
     private volatile ClusterUsers clusterUsers = ClusterUsers.getDefaultInstance();
 
     /// Null outside cluster mode.
-    private volatile @Nullable ConfiguredUsers configured;
+    private volatile @Nullable ConfiguredUsers configuredUsers;
 
     /// Guarded by this object.
     private long lastRefusedVersion;
@@ -120,27 +120,28 @@ public final class UserChanges {
     /// ACL SETUSER.
     void setUser(Call call, String name, List<String> rules, CommandTable table) {
         if (cluster.isMember()) {
-            propose(call, 0, () -> setInCluster(name, rules, table), RespWriter::ok);
+            proposeAndBlockClient(call, 0, () -> setUserInCluster(name, rules, table), RespWriter::ok);
             return;
         }
         var user = users.applyRules(name, rules, table);
         onChange.run();
-        close(unauthorizedSubscribers.apply(user), call.session());
+        closeClients(unauthorizedSubscribers.apply(user), call.session());
         call.reply().ok();
     }
 
     /// ACL DELUSER.
     void removeUsers(Call call, List<String> names, CommandTable table) {
-        if (names.contains(Users.DEFAULT_NAME)) {
+        if (names.contains(Users.DEFAULT_USER_NAME)) {
             throw CommandException.error("The 'default' user cannot be removed");
         }
         if (cluster.isMember()) {
             var removed = new AtomicInteger();
-            propose(call, 0, () -> removeInCluster(names, removed, table), reply -> reply.integer(removed.get()));
+            proposeAndBlockClient(
+                    call, 0, () -> removeUsersInCluster(names, removed, table), reply -> reply.integer(removed.get()));
             return;
         }
         var removed = users.remove(names);
-        close(clientsOf(removed), call.session());
+        closeClients(clientsOf(removed), call.session());
         onChange.run();
         call.reply().integer(removed.size());
     }
@@ -151,23 +152,23 @@ public final class UserChanges {
     void loadAclFile(Call call, AclFile from, CommandTable table) throws IOException {
         List<String> checked;
         synchronized (fileLock) {
-            var lines = from.read();
+            var lines = from.readUserLines();
             try {
                 if (!cluster.isMember()) {
-                    replaceAll(lines, table, call.session());
-                    recordConfiguredUsers(linesWithout(Set.of()));
+                    replaceAllUsers(lines, table, call.session());
+                    recordConfiguredUsers(aclLinesWithoutUsers(Set.of()));
                     call.reply().ok();
                     return;
                 }
                 checked = users.validateAndNormalize(lines, table);
             } catch (CommandException e) {
-                throw from.error(" " + e.reason());
+                throw from.unusableFileError(" " + e.reason());
             }
         }
         long fileBytes = checked.stream()
                 .mapToLong(line -> LINE_OVERHEAD_BYTES + line.length())
                 .sum();
-        propose(call, 2 * fileBytes, () -> loadInCluster(checked, table), RespWriter::ok);
+        proposeAndBlockClient(call, 2 * fileBytes, () -> loadUsersInCluster(checked, table), RespWriter::ok);
     }
 
     /// ACL SAVE. One runs at a time, so that the file has the latest users.
@@ -189,14 +190,14 @@ public final class UserChanges {
     ///
     /// @param lines in normal form
     public void recordConfiguredUsers(List<String> lines) {
-        var record = configured;
+        var record = configuredUsers;
         if (record != null) {
             record.replaceConfiguredLines(lines);
         }
     }
 
     /// @param addedBytes the heap memory of the change and its proposal, besides the arguments and the present users
-    private void propose(
+    private void proposeAndBlockClient(
             Call call,
             long addedBytes,
             Supplier<CompletableFuture<@Nullable String>> change,
@@ -216,7 +217,7 @@ public final class UserChanges {
         var turn = previous.isDone()
                 ? CompletableFuture.<@Nullable String>completedFuture(null)
                 : previous.whenCompleteAsync((_, _) -> {}, Thread::startVirtualThread);
-        var _ = turn.thenCompose(_ -> catchAsRefusal(change)).whenComplete((refusal, failure) -> {
+        var _ = turn.thenCompose(_ -> convertErrorToRefusal(change)).whenComplete((refusal, failure) -> {
             if (failure == null) {
                 outcome.complete(refusal);
             } else {
@@ -227,7 +228,7 @@ public final class UserChanges {
     }
 
     /// Turns an invalid change into a refusal.
-    private static CompletableFuture<@Nullable String> catchAsRefusal(
+    private static CompletableFuture<@Nullable String> convertErrorToRefusal(
             Supplier<CompletableFuture<@Nullable String>> change) {
         try {
             return change.get();
@@ -238,11 +239,11 @@ public final class UserChanges {
 
     /// Rules that repeat the user's last change have no effect. Cluster clients send ACL SETUSER to every node, and
     /// the second `<password` would fail.
-    CompletableFuture<@Nullable String> setInCluster(String name, List<String> rules, CommandTable table) {
+    CompletableFuture<@Nullable String> setUserInCluster(String name, List<String> rules, CommandTable table) {
         var digest = Account.hash(String.join("\0", rules));
         return proposeWithRetry(table, 0, change -> {
             if (!digest.equals(change.getLastRulesOrDefault(name, ""))) {
-                change.addAllUsers(users.linesAfterRules(name, rules, table)).putLastRules(name, digest);
+                change.addAllUsers(users.aclLinesAfterRules(name, rules, table)).putLastRules(name, digest);
             }
         });
     }
@@ -250,25 +251,26 @@ public final class UserChanges {
     /// The sentinels are asked even if this node knows none of the users, because another node may just have added one.
     ///
     /// @param removed receives the number of users that were removed
-    CompletableFuture<@Nullable String> removeInCluster(List<String> names, AtomicInteger removed, CommandTable table) {
+    CompletableFuture<@Nullable String> removeUsersInCluster(
+            List<String> names, AtomicInteger removed, CommandTable table) {
         return proposeWithRetry(table, 0, change -> {
             var known = names.stream().filter(name -> users.find(name) != null).collect(Collectors.toSet());
             removed.set(known.size());
             known.forEach(change::removeLastRules);
             if (!known.isEmpty()) {
-                change.addAllUsers(linesWithout(known));
+                change.addAllUsers(aclLinesWithoutUsers(known));
             }
         });
     }
 
-    private List<String> linesWithout(Set<String> names) {
+    private List<String> aclLinesWithoutUsers(Set<String> names) {
         return users.all().stream()
                 .filter(user -> !names.contains(user.name()))
                 .map(AclUser::nameAndRules)
                 .toList();
     }
 
-    CompletableFuture<@Nullable String> loadInCluster(List<String> lines, CommandTable table) {
+    CompletableFuture<@Nullable String> loadUsersInCluster(List<String> lines, CommandTable table) {
         return proposeWithRetry(table, 0, change -> change.clearLastRules().addAllUsers(lines))
                 .whenComplete((refusal, failure) -> {
                     if (refusal == null && failure == null) {
@@ -286,7 +288,7 @@ public final class UserChanges {
             CommandTable table, int conflicts, Consumer<ChangeUsers.Builder> derivation) {
         var before = clusterUsers; // read first: if the users are newer than this version, the proposal is a conflict
         var change = ChangeUsers.newBuilder().setAfter(before.getVersion()).putAllLastRules(before.getLastRulesMap());
-        before.getLastRulesMap().keySet().stream().filter(this::isEdited).forEach(change::removeLastRules);
+        before.getLastRulesMap().keySet().stream().filter(this::isEditedLocally).forEach(change::removeLastRules);
         derivation.accept(change);
         if (change.getUsersCount() > 0 && !cluster.wouldKeepNodeLogin(change.getUsersList())) {
             return CompletableFuture.completedFuture(
@@ -300,17 +302,17 @@ public final class UserChanges {
                 }
                 return CompletableFuture.<@Nullable String>completedFuture(null);
             }
-            if (clusterUsers.getVersion() == before.getVersion() || conflicts == CONFLICTS_MAX) {
+            if (clusterUsers.getVersion() == before.getVersion() || conflicts == CONFLICT_RETRIES_MAX) {
                 return CompletableFuture.<@Nullable String>completedFuture(reply.getReason());
             }
-            return catchAsRefusal(() -> proposeWithRetry(table, conflicts + 1, derivation));
+            return convertErrorToRefusal(() -> proposeWithRetry(table, conflicts + 1, derivation));
         });
     }
 
     /// Begins with the users of the saved cluster map, except for those that were edited in the configuration since it
-    /// was last loaded. The edits hold on this node at once, and on the others after [#publishEdits].
-    public synchronized void start(ClusterUsers savedUsers, ConfiguredUsers record, CommandTable table) {
-        configured = record;
+    /// was last loaded. The edits hold on this node at once, and on the others after [#proposeLocalEdits].
+    public synchronized void loadInitialUsers(ClusterUsers savedUsers, ConfiguredUsers record, CommandTable table) {
+        configuredUsers = record;
         if (savedUsers.getVersion() == 0) {
             applyClusterUsers(savedUsers, table);
         } else {
@@ -318,34 +320,34 @@ public final class UserChanges {
         }
     }
 
-    private boolean isEdited(String name) {
-        var record = configured;
+    private boolean isEditedLocally(String name) {
+        var record = configuredUsers;
         return record != null && record.editedNames().contains(name);
     }
 
     /// Proposes the users that were edited in the configuration, unless the cluster has them. Called periodically.
-    public void publishEdits(CommandTable table) {
-        var record = configured;
+    public void proposeLocalEdits(CommandTable table) {
+        var record = configuredUsers;
         if (record == null
                 || record.editedNames().isEmpty()
                 || !cluster.isMember()
-                || isPublishingEdits.getAndSet(true)) {
+                || isProposingLocalEdits.getAndSet(true)) {
             return;
         }
-        var ignored = proposeWithRetry(table, 0, change -> change.addAllUsers(linesWithout(Set.of())))
+        var ignored = proposeWithRetry(table, 0, change -> change.addAllUsers(aclLinesWithoutUsers(Set.of())))
                 .whenComplete((refusal, failure) -> {
                     if (refusal != null) {
                         LOG.log(Level.WARNING, "The edited users hold only on this node: {0}", refusal);
                     } else {
-                        CompletableFuture.delayedExecutor(RETRY_SECONDS, TimeUnit.SECONDS)
-                                .execute(() -> isPublishingEdits.set(false));
+                        CompletableFuture.delayedExecutor(RETRY_DELAY_SECONDS, TimeUnit.SECONDS)
+                                .execute(() -> isProposingLocalEdits.set(false));
                     }
                 });
     }
 
     /// Called when the cluster has accepted users from this node. They were derived with its edits, which end here.
     private synchronized void onUsersAccepted(CommandTable table) {
-        var record = configured;
+        var record = configuredUsers;
         if (record != null && record.clearEdits()) {
             applyWithLocalEdits(clusterUsers, table);
         }
@@ -354,7 +356,7 @@ public final class UserChanges {
     /// Applies the users that the cluster has agreed on, if they are newer than the present ones. Logs an error
     /// instead if they are invalid or too large.
     public synchronized void applyClusterUsers(ClusterUsers next, CommandTable table) {
-        var record = configured;
+        var record = configuredUsers;
         if (next.getVersion() == 0) {
             clusterUsers = next; // this node is in no cluster with shared users: it keeps its own until it is
             if (record != null) {
@@ -391,19 +393,19 @@ public final class UserChanges {
     }
 
     private void applyWithLocalEdits(ClusterUsers next, CommandTable table) {
-        var record = configured;
-        var lines = record == null ? next.getUsersList() : record.withEdits(next.getUsersList());
+        var record = configuredUsers;
+        var lines = record == null ? next.getUsersList() : record.applyEditsTo(next.getUsersList());
         // A view, so that only the words of one line are in the heap at a time.
-        replaceAll(Lists.transform(lines, line -> List.of(line.split(" "))), table, null);
+        replaceAllUsers(Lists.transform(lines, line -> List.of(line.split(" "))), table, null);
         clusterUsers = next;
     }
 
     /// Closes the connections of removed users, and those that subscribe to a channel which is no longer allowed.
-    private void replaceAll(List<List<String>> lines, CommandTable table, @Nullable Session caller) {
+    private void replaceAllUsers(List<List<String>> lines, CommandTable table, @Nullable Session caller) {
         var affected = users.replaceAll(lines, table);
         onChange.run();
         for (var user : affected) {
-            close(
+            closeClients(
                     users.find(user.name()) == user ? unauthorizedSubscribers.apply(user) : clientsOf(Set.of(user)),
                     caller);
         }
@@ -421,7 +423,7 @@ public final class UserChanges {
     }
 
     /// @param caller the session that made the change; it is closed only after it has got its reply
-    private void close(Collection<Session> clients, @Nullable Session caller) {
+    private void closeClients(Collection<Session> clients, @Nullable Session caller) {
         for (var client : clients) {
             if (client == caller) {
                 client.markClosing();

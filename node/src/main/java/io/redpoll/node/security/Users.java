@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Safe for any thread; changes are made one at a time. Names and rules have one character for each byte.
 public final class Users {
-    public static final String DEFAULT_NAME = "default";
+    public static final String DEFAULT_USER_NAME = "default";
 
     /// The limit for the heap that all users take.
     private static final long HEAP_BYTES_MAX = 32L << 20;
@@ -40,7 +40,7 @@ public final class Users {
     /// ones.
     private static final long SETUSER_WORK_MAX = 1 << 30;
 
-    private static final CommandTable NO_COMMANDS = CommandTable.of();
+    private static final CommandTable EMPTY_COMMAND_TABLE = CommandTable.of();
 
     private final HeapAccount heapAccount = HeapBudget.USERS.openAccount(HEAP_BYTES_MAX);
     private final AclLog log;
@@ -57,14 +57,14 @@ public final class Users {
     public Users(AclLog log, BooleanSupplier allowsAllChannels) {
         this.log = log;
         this.allowsAllChannels = allowsAllChannels;
-        this.defaultUser = new AclUser(DEFAULT_NAME, log, Account.UNRESTRICTED);
-        this.clusterUser = new AclUser(PeerLogin.CLUSTER_USER, log, Account.NEW);
-        users.put(DEFAULT_NAME, defaultUser);
-        updateHeapCharge();
+        this.defaultUser = new AclUser(DEFAULT_USER_NAME, log, Account.UNRESTRICTED);
+        this.clusterUser = new AclUser(PeerLogin.CLUSTER_USER, log, Account.NEW_USER);
+        users.put(DEFAULT_USER_NAME, defaultUser);
+        updateHeapAccount();
     }
 
     /// Sets the task that runs after each change of a user. It must not block.
-    public void onChange(Runnable task) {
+    public void setChangeListener(Runnable task) {
         onChange = task;
     }
 
@@ -72,7 +72,7 @@ public final class Users {
     /// in as that user.
     public synchronized void setClusterSecrets(List<String> secrets) {
         clusterUser.setAccount(
-                Account.withoutPermissions(secrets.stream().map(Users::toLatin1).toList()));
+                Account.loginOnlyAccount(secrets.stream().map(Users::toLatin1).toList()));
         onChange.run();
     }
 
@@ -99,15 +99,15 @@ public final class Users {
     public synchronized Runnable setDefaultPasswords(List<String> passwords) {
         var former = defaultUser.account();
         try {
-            var account = former.withRule("resetpass", NO_COMMANDS, Account.NEW);
+            var account = former.withRule("resetpass", EMPTY_COMMAND_TABLE, Account.NEW_USER);
             if (passwords.isEmpty()) {
-                account = account.withRule("nopass", NO_COMMANDS, Account.NEW);
+                account = account.withRule("nopass", EMPTY_COMMAND_TABLE, Account.NEW_USER);
             }
             for (var password : passwords) {
-                account = account.withRule(">" + toLatin1(password), NO_COMMANDS, Account.NEW);
+                account = account.withRule(">" + toLatin1(password), EMPTY_COMMAND_TABLE, Account.NEW_USER);
             }
             defaultUser.setAccount(account);
-            updateHeapCharge();
+            updateHeapAccount();
         } catch (RuleException e) {
             throw new IllegalStateException("every password can be set: " + e.reason(), e);
         }
@@ -118,13 +118,13 @@ public final class Users {
     private synchronized void restoreDefaultUser(Account former, Account expected) {
         if (defaultUser.account().equals(expected)) {
             defaultUser.setAccount(former);
-            updateHeapCharge();
+            updateHeapAccount();
         }
     }
 
     /// The users as lines of a configuration file. Each line is a name followed by its rules.
     public List<List<String>> configLines() {
-        return users.values().stream().map(AclUser::configWords).toList();
+        return users.values().stream().map(AclUser::configLineTokens).toList();
     }
 
     /// Converts lines of a configuration file to the format of [#replaceAll], which has one character for each byte.
@@ -152,7 +152,7 @@ public final class Users {
     public boolean login(Session session, Slice name, Slice password) {
         var user = name.length() > Slice.TEXT_BYTES_MAX ? null : findForLogin(toLatin1(name));
         // A password is also checked for unknown users, so that the time does not reveal whether the user exists.
-        boolean isRight = (user == null ? Account.NEW : user.account()).acceptsPassword(password);
+        boolean isRight = (user == null ? Account.NEW_USER : user.account()).acceptsPassword(password);
         if (user == null || !isRight) {
             var context = session.isInMulti() ? Authorization.Context.MULTI : Authorization.Context.TOPLEVEL;
             log.logDenial(new Denial(Denial.Reason.AUTH, "AUTH", 0), context, truncatedName(name), session);
@@ -192,7 +192,7 @@ public final class Users {
         } else {
             user.setAccount(account);
         }
-        updateHeapCharge();
+        updateHeapAccount();
         onChange.run();
         return user;
     }
@@ -212,18 +212,18 @@ public final class Users {
                 table,
                 bytesMax + TEMPORARY_EXCESS_BYTES,
                 SETUSER_WORK_MAX);
-        requireRoom(account.heapBytes(), bytesMax);
+        requireWithinHeapLimit(account.heapBytes(), bytesMax);
         return account;
     }
 
-    private static void requireRoom(long bytes, long bytesMax) {
+    private static void requireWithinHeapLimit(long bytes, long bytesMax) {
         if (bytes > bytesMax) {
             throw CommandException.error("There is no memory for more ACL rules");
         }
     }
 
     /// Charges even beyond the limit, because users from a file or from the cluster are never refused.
-    private void updateHeapCharge() {
+    private void updateHeapAccount() {
         heapAccount.charge(users.values().stream().mapToLong(AclUser::heapBytes).sum() - heapAccount.usedBytes());
     }
 
@@ -254,7 +254,7 @@ public final class Users {
             long separators =
                     rule.chars().filter(next -> next == ' ' || next == ',').count();
             long ruleBytes = rule.length() + HEAP_BYTES_PER_WORD * separators;
-            requireRoom(ruleBytes, bytesMax);
+            requireWithinHeapLimit(ruleBytes, bytesMax);
             work += account.heapBytes() + separators * ruleBytes;
             if (work > workMax) {
                 throw CommandException.error("Too many ACL rules for one command. Use several commands");
@@ -264,13 +264,13 @@ public final class Users {
             } catch (RuleException e) {
                 throw CommandException.error("Error in ACL SETUSER modifier '" + rule + "': " + e.reason());
             }
-            requireRoom(account.heapBytes(), bytesMax);
+            requireWithinHeapLimit(account.heapBytes(), bytesMax);
         }
         return account;
     }
 
     private Account initialAccount() {
-        return allowsAllChannels.getAsBoolean() ? Account.NEW_WITH_ALL_CHANNELS : Account.NEW;
+        return allowsAllChannels.getAsBoolean() ? Account.NEW_USER_WITH_ALL_CHANNELS : Account.NEW_USER;
     }
 
     /// Joins the words from an opening parenthesis to the closing one.
@@ -311,7 +311,7 @@ public final class Users {
                 removed.add(user);
             }
         }
-        updateHeapCharge();
+        updateHeapAccount();
         onChange.run();
         return removed;
     }
@@ -337,7 +337,7 @@ public final class Users {
         users.keySet().retainAll(accounts.keySet());
         accounts.forEach((name, account) -> users.computeIfAbsent(name, added -> new AclUser(added, log, account))
                 .setAccount(account));
-        updateHeapCharge();
+        updateHeapAccount();
         onChange.run();
         return changed;
     }
@@ -353,7 +353,7 @@ public final class Users {
         for (var line : lines) {
             long wordBytes = HEAP_BYTES_PER_WORD
                     * line.chars().filter(next -> next == ' ').count();
-            requireRoom(wordBytes, roomBytes);
+            requireWithinHeapLimit(wordBytes, roomBytes);
             if (line.chars().anyMatch(next -> next > 0xff)) {
                 throw CommandException.error("A user has a character that is no byte");
             }
@@ -362,7 +362,7 @@ public final class Users {
                 throw CommandException.error("A user has no name of its own");
             }
             roomBytes -= AclUser.heapBytesWithoutRules(words.getFirst());
-            var account = parseAccount(words, Account.NEW_WITH_ALL_CHANNELS, table, roomBytes);
+            var account = parseAccount(words, Account.NEW_USER_WITH_ALL_CHANNELS, table, roomBytes);
             roomBytes -= Math.max(wordBytes, account.heapBytes());
         }
     }
@@ -371,7 +371,7 @@ public final class Users {
     ///
     /// @throws CommandException see [#replaceAll]
     public void requireValidWithAllChannels(List<List<String>> lines, CommandTable table) {
-        lines.forEach(line -> parseAccount(line, Account.NEW_WITH_ALL_CHANNELS, table, Long.MAX_VALUE));
+        lines.forEach(line -> parseAccount(line, Account.NEW_USER_WITH_ALL_CHANNELS, table, Long.MAX_VALUE));
     }
 
     Map<String, Account> parseAccounts(List<List<String>> lines, CommandTable table) {
@@ -382,7 +382,7 @@ public final class Users {
                 throw CommandException.error("Duplicate user '" + name + "' found");
             }
         }
-        accounts.putIfAbsent(DEFAULT_NAME, Account.UNRESTRICTED);
+        accounts.putIfAbsent(DEFAULT_USER_NAME, Account.UNRESTRICTED);
         return accounts;
     }
 
@@ -394,7 +394,7 @@ public final class Users {
         var user = users.get(line.getFirst());
         var present = user == null ? null : user.account();
         if (present != null && List.of(present.toString().split(" ")).equals(rules)) {
-            requireRoom(present.heapBytes(), bytesMax);
+            requireWithinHeapLimit(present.heapBytes(), bytesMax);
             return present;
         }
         return accountWithRules(rules, initial, initial, table, bytesMax, Long.MAX_VALUE);
@@ -403,7 +403,7 @@ public final class Users {
     /// The lines that would describe the users after a change, which the cluster has yet to agree on.
     ///
     /// @throws CommandException see [#applyRules]
-    synchronized List<String> linesAfterRules(String name, List<String> rules, CommandTable table) {
+    synchronized List<String> aclLinesAfterRules(String name, List<String> rules, CommandTable table) {
         Map<String, Account> accounts = new TreeMap<>();
         users.forEach((known, user) -> accounts.put(known, user.account()));
         accounts.put(name, accountAfterRules(name, rules, table));

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /// Commands about the connection itself: PING, AUTH, HELLO and so on. Every process with a RESP port has them.
 public final class ConnectionCommands implements Family {
-    private static final Slice DEFAULT_USER = Slice.of(Users.DEFAULT_NAME);
+    private static final Slice DEFAULT_USER = Slice.of(Users.DEFAULT_USER_NAME);
 
     private final Users users;
     private final Consumer<Session> onReset;

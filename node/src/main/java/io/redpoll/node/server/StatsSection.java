@@ -146,7 +146,7 @@ public final class StatsSection implements InfoSection {
                 .line("instantaneous_eventloop_cycles_per_sec", socketReadRate.perSecond())
                 .line("instantaneous_eventloop_duration_usec", 0);
         to.line("tracking_total_keys", tracking == null ? 0 : tracking.keyCount())
-                .line("tracking_total_items", tracking == null ? 0 : tracking.itemCount())
+                .line("tracking_total_items", tracking == null ? 0 : tracking.keySessionPairCount())
                 .line("tracking_total_prefixes", tracking == null ? 0 : tracking.prefixCount())
                 .line("unexpected_error_replies", 0)
                 .line("total_error_replies", counters.totalErrorCount())

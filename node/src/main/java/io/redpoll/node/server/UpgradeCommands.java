@@ -56,7 +56,7 @@ public final class UpgradeCommands implements Family {
         if (session.subscriptions().isSubscriber() || session.subscriptions().isMonitor() || session.isReplica()) {
             throw CommandException.error("UPGRADE is not allowed after SUBSCRIBE, MONITOR or PSYNC");
         }
-        var peer = rights.of(user);
+        var peer = rights.toPeerUser(user);
         if (!server.hasRoomFor(peer)) {
             throw CommandException.error("max number of peers reached");
         }

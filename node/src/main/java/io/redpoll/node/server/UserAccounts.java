@@ -101,7 +101,7 @@ public final class UserAccounts implements AutoCloseable {
         }
         try {
             if (aclFile != null) {
-                users.replaceAll(aclFile.read(), table);
+                users.replaceAll(aclFile.readUserLines(), table);
             } else if (!lines.isEmpty()) {
                 users.replaceAll(Users.toLatin1Lines(lines), table);
                 if (!configDefinesDefaultUser()) {
@@ -121,7 +121,7 @@ public final class UserAccounts implements AutoCloseable {
         }
         try {
             users.requireValidWithAllChannels(
-                    aclFile == null ? Users.toLatin1Lines(next.users()) : aclFile.read(), table);
+                    aclFile == null ? Users.toLatin1Lines(next.users()) : aclFile.readUserLines(), table);
         } catch (CommandException e) {
             throw ConfigRewrite.wouldNotStartError(e.reason());
         }
@@ -130,7 +130,7 @@ public final class UserAccounts implements AutoCloseable {
     private boolean configDefinesDefaultUser() {
         return aclFile != null
                 || AclConfig.of(config).users().stream()
-                        .anyMatch(line -> line.getFirst().equals(Users.DEFAULT_NAME));
+                        .anyMatch(line -> line.getFirst().equals(Users.DEFAULT_USER_NAME));
     }
 
     /// Combines the loaded users with those that the node's cluster has agreed on.
@@ -140,7 +140,7 @@ public final class UserAccounts implements AutoCloseable {
             throws IOException {
         boolean describesDefault =
                 configDefinesDefaultUser(); // before the cluster's users are noted in the configuration
-        changes.start(clusterUsers, new ConfiguredUsers(directory, users, describesDefault), table);
+        changes.loadInitialUsers(clusterUsers, new ConfiguredUsers(directory, users, describesDefault), table);
         if (changes.areUsersClusterManaged()
                 && !describesDefault
                 && !users.defaultUserAccepts(SecurityConfig.of(config).passwords())) {

@@ -40,7 +40,7 @@ class BitFieldCommandsTest {
     }
 
     @Test
-    void offsetWithHashSignCountsInFields() {
+    void offsetWithHashSignIsMultipliedByTheFieldWidth() {
         transcript("""
                 > BITFIELD k SET u8 #0 65 SET u8 #1 66 SET u8 #2 67
                 < [:0, :0, :0]

@@ -207,7 +207,7 @@ class BlockingListCommandsTest {
     }
 
     @Test
-    void aWrongDestinationEndsTheWaitAndLeavesTheElement() {
+    void wrongTypeDestinationUnblocksTheClientAndKeepsTheElement() {
         transcript("""
                 > SET {k}s text
                 < +OK

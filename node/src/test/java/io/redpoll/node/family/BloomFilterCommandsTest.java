@@ -137,7 +137,7 @@ class BloomFilterCommandsTest {
     }
 
     @Test
-    void filtersAndOtherTypesDoNotMix() {
+    void commandsOnTheWrongTypeAreRefused() {
         transcriptOfOurs("""
                 > SET text a
                 < +OK
@@ -233,7 +233,7 @@ class BloomFilterCommandsTest {
 
     @ParameterizedTest
     @EnumSource(names = {"RESP2", "RESP3"})
-    void jedisUsesFiltersThroughItsOwnMethods(RedisProtocol protocol) {
+    void jedisBloomFilterApiWorks(RedisProtocol protocol) {
         try (var node = TestServers.start();
                 var jedis = RedisClient.builder()
                         .hostAndPort("127.0.0.1", node.port())

@@ -137,7 +137,7 @@ class ClusterScanCommandsTest {
     }
 
     @Test
-    void flushslotDeletesLongNames() throws IOException {
+    void flushslotDeletesKeysWithLongNames() throws IOException {
         try (var node = cluster();
                 var peer = new RespClient(node.port())) {
             for (int i = 0; i < 20; i++) {

@@ -72,7 +72,7 @@ class CommandCommandsTest {
     }
 
     @Test
-    void countedKeysAreMovable() {
+    void numkeysCommandsAreFlaggedMovablekeys() {
         assertEquals(
                 "*1 *10 $6 zunion :-3 ~2 +readonly +movablekeys :0 :0 :0 ~3 +@read +@string +@slow ~0"
                         + " ~1 %3 $5 flags ~2 +RO +access $12 begin_search %2 $4 type $5 index $4 spec %1 $5 index :1"
@@ -127,7 +127,7 @@ class CommandCommandsTest {
     }
 
     @Test
-    void helpFollowsFromTheDeclarations() {
+    void helpIsDerivedFromTheDeclarations() {
         var help = asked.reply("CONFIG HELP");
         assertEquals(
                 "*11 +CONFIG <subcommand> [<arg> [value] [opt] ...]. Subcommands are:"

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class CommonSubsequenceTest {
     @ParameterizedTest
     @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8})
-    void lengthAndMatchesAgreeWithTheTable(long seed) {
+    void lcsAgreesWithTheDynamicProgrammingTable(long seed) {
         var random = new SplittableRandom(Seed.of(seed));
         for (int round = 0; round < 300; round++) {
             var one = text(random);

@@ -35,7 +35,7 @@ class CompareCommandsTest {
     }
 
     @Test
-    void delifeqDeletesOnlyThatValue() {
+    void delifeqDeletesOnlyIfTheValueMatches() {
         transcriptOfOurs("""
                 > SET k a
                 < +OK

@@ -61,7 +61,7 @@ class ExpiryCommandsTest {
     }
 
     @Test
-    void expiryInThePastDeletes() {
+    void expiryInThePastDeletesTheKey() {
         transcript("""
                 > SET k a
                 < +OK

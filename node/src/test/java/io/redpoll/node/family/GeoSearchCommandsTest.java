@@ -181,7 +181,7 @@ class GeoSearchCommandsTest {
     /// If STORE is given more than once, the last one counts. Permission checks and locking must find the same key that
     /// the command writes.
     @Test
-    void georadiusFindsTheKeyThatItStoresTo() {
+    void georadiusReportsItsStoreDestinationAsAKey() {
         transcriptOfOurs("""
                 > COMMAND GETKEYS GEORADIUS g 0 0 1 km STORE a STORE b
                 < [$g, $b]

@@ -99,7 +99,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void expiryInThePastDeletes() {
+    void expiryInThePastDeletesTheField() {
         transcriptOfOurs("""
                 > HSET h a 1 b 2 c 3 d 4
                 < :4
@@ -156,7 +156,7 @@ class HashExpiryCommandsTest {
     }
 
     @Test
-    void changingAFieldKeepsItsExpiryAndSettingItRemovesIt() {
+    void incrementKeepsAFieldsExpiryButHsetClearsIt() {
         transcriptOfOurs("""
                 > HSET h a 1 b 2 c 3 d 4
                 < :4

@@ -35,7 +35,7 @@ class HashModelTest {
         "listpack, 5, short, false", "hashtable, 40, short, false", "hashtable, 5, long, false",
         "listpackex, 5, short, true", "hashtable, 40, short, true", "hashtable, 3000, short, true"
     })
-    void everyReadingCommandSeesEveryEncoding(String encoding, int fields, String value, boolean timed) {
+    void readCommandsWorkOnEveryEncoding(String encoding, int fields, String value, boolean timed) {
         try (var model = new Model(new SplittableRandom(Seed.of(fields)))) {
             model.node.expect("+OK", "CONFIG", "SET", "hash-max-listpack-entries", 16);
             var hash = new TreeMap<String, Field>();

@@ -109,7 +109,7 @@ class HyperLogLogCommandsTest {
     }
 
     @Test
-    void otherStringsAreRefused() {
+    void stringsThatAreNotHyperLogLogsAreRefused() {
         transcript("""
                 > SET k{t} "no sketch, but long enough"
                 < +OK
@@ -223,7 +223,7 @@ class HyperLogLogCommandsTest {
     }
 
     @Test
-    void sparseLimitIsConfigured() {
+    void sparseSizeLimitIsConfigurable() {
         transcript("""
                 > CONFIG SET hll-sparse-max-bytes 20
                 < +OK
@@ -306,7 +306,7 @@ class HyperLogLogCommandsTest {
 
     /// The text of PFDEBUG DECODE would need several times the size of the value in the heap.
     @Test
-    void longSketchesAreNotShownAsText() {
+    void pfdebugDecodeRefusesLongValues() {
         transcriptOfOurs("""
                 > SETRANGE k 40000 x
                 < :40001

@@ -145,7 +145,7 @@ class KeyCommandsTest {
     }
 
     @Test
-    void movedKeysAreInOneDatabase() {
+    void movedKeyExistsInOnlyOneDatabase() {
         transcript("""
                 > HSET h a 1
                 < :1

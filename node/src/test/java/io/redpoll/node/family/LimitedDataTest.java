@@ -58,13 +58,13 @@ class LimitedDataTest {
                 "for i = 1, 128 do r('RPUSH', 'l', s:sub(1, 60)) end for i = 1, 5000 do r('COPY', 'l', i) end"
                         + " for n = 1, 14 do for i = 1, 5000 do if i % 100 > n then r('LTRIM', i, 8, -1) end end end"
             })
-    void writeThatNeedsTooMuchGetsAnError(String script) throws IOException {
+    void writeThatNeedsTooMuchMemoryGetsAnError(String script) throws IOException {
         var reply = eval(client, script);
         assertTrue(reply.startsWith("-OOM"), reply);
     }
 
     @Test
-    void parallelReadsOfGroupsShareTheRoomForTheirRecords() throws IOException {
+    void parallelXreadgroupCallsShareTheJournalMemoryBudget() throws IOException {
         client.ask("CONFIG SET appendonly yes");
         var group = "g".repeat(10_000);
         var readers = new ArrayList<RespClient>();
@@ -89,7 +89,7 @@ class LimitedDataTest {
     }
 
     @Test
-    void readOfManyStreamsKeepsRoomForTheLaterOnes(@TempDir Path directory) throws IOException {
+    void readOfManyStreamsReservesMemoryForLaterStreams(@TempDir Path directory) throws IOException {
         var group = "g".repeat(8_000);
         try (var larger = NodeProcess.limitedTo(2 * LIMIT_MIB, directory, "--appendonly", "yes");
                 var reader = new RespClient(larger.port)) {
@@ -120,7 +120,7 @@ class LimitedDataTest {
     }
 
     @Test
-    void sortFreesTheNamesOfItsKeys() throws IOException {
+    void sortFreesTheKeyNamesBuiltFromItsPattern() throws IOException {
         var script = "r('RPUSH', 'l', s) for i = 1, 400 do r('SORT', 'l', 'BY', '{a}*', 'LIMIT', 0, 0) end return 1";
         assertEquals(":1", eval(client, script));
     }

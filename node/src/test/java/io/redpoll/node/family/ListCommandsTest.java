@@ -161,7 +161,7 @@ class ListCommandsTest {
 
     /// Redis 7.0 accepts this count, but replicas with Redis 8 or Valkey 9 would skip the command.
     @Test
-    void lremRefusesTheLowestCount() {
+    void lremRefusesLongMinValueAsCount() {
         transcriptOfOurs("""
                 > LREM l -9223372036854775808 1
                 < -ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807
@@ -323,7 +323,7 @@ class ListCommandsTest {
     }
 
     @Test
-    void listsComeBackFromARewrittenFile(@TempDir Path directory) {
+    void listsAreRestoredFromARewrittenAof(@TempDir Path directory) {
         String[] directives = {"--dir", directory.toString(), "--appendonly", "yes"};
         var elements = new ArrayList<String>();
         try (var node = TestServers.start(directives);
@@ -349,7 +349,7 @@ class ListCommandsTest {
 
     /// As in Redis 7.2 and later.
     @Test
-    void theLowestRankIsRefused() {
+    void lposRefusesLongMinValueAsRank() {
         transcriptOfOurs("""
                 > LPOS l a RANK -9223372036854775808
                 < -ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807

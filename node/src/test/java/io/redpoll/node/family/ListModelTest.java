@@ -27,7 +27,7 @@ class ListModelTest {
 
     @ParameterizedTest
     @CsvSource({"5, -2, listpack", "200, -2, listpack", "9, 4, quicklist", "5000, -1, quicklist", "300, 1, quicklist"})
-    void everyReadingCommandSeesEveryEncoding(int elements, int nodeSize, String encoding) {
+    void readCommandsWorkOnEveryEncoding(int elements, int nodeSize, String encoding) {
         try (var model = new Model(new SplittableRandom(Seed.of(elements)))) {
             model.node.expect("+OK", "CONFIG", "SET", "list-max-listpack-size", nodeSize);
             var list = new ArrayList<String>();

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class LolwutCommandsTest {
     @Test
-    void thePictureEndsWithTheVersion() {
+    void lolwutOutputEndsWithTheVersion() {
         transcript("""
             > LOLWUT
             < $…Redis ver. 7.…\\n

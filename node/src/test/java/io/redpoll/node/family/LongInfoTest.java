@@ -18,7 +18,7 @@ class LongInfoTest {
     private static final String VALUE = "x".repeat(10_000);
 
     @Test
-    void textIsNotCollectedOnTheHeap() {
+    void longInfoReplyIsNotBuiltOnTheHeap() {
         var section = new LongSection();
 
         var reply = new Asked(new InfoCommand(section)).reply("INFO");

@@ -118,7 +118,7 @@ class ObjectCommandsTest {
     }
 
     @Test
-    void policyDecidesBetweenIdleTimeAndFrequency() {
+    void evictionPolicyDecidesWhetherIdletimeOrFreqWorks() {
         transcript("""
                 > SET k v
                 < +OK

@@ -36,7 +36,7 @@ class ScanCommandsTest {
     }
 
     @Test
-    void scanReturnsFewKeysInOneCall() {
+    void scanReturnsASmallKeyspaceInOneCall() {
         transcript("""
                 > SCAN 0
                 < [$0, []]

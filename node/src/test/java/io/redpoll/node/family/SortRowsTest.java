@@ -95,7 +95,7 @@ class SortRowsTest {
     }
 
     @Test
-    void allocationsAreCheckedWhenTheirSumIsLarge() {
+    void memoryIsCheckedOnceAllocationsAddUpToALargeSize() {
         var totals = new ArrayList<Long>();
         var element = slice("x".repeat(1_000_000));
         try (var rows = new SortRows(true, false, (_, total) -> totals.add(total))) {

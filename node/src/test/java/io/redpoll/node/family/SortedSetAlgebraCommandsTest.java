@@ -126,7 +126,7 @@ class SortedSetAlgebraCommandsTest {
     }
 
     @Test
-    void setsHaveTheScoreOne() {
+    void plainSetMembersHaveScoreOne() {
         transcript("""
                 > ZADD a 5 x 6 7
                 < :2

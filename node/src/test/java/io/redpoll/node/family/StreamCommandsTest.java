@@ -361,7 +361,7 @@ class StreamCommandsTest {
     }
 
     @Test
-    void referencesAreDeletedOnRequest() {
+    void xdelexHandlesPendingEntriesAsItsOptionSays() {
         transcriptOfOurs("""
                 > XADD s 1 a 1
                 < $1-0

@@ -310,7 +310,7 @@ class StreamGroupCommandsTest {
 
     @Test
     @Rotates
-    void aCallClaimsAHundredThousandEntriesAtMost() {
+    void oneCallClaimsAtMost100000Entries() {
         transcriptOfOurs("""
                 > EVAL "for i = 1, 100002 do redis.call('XADD', KEYS[1], i, 'a', 1) end" 1 s
                 < $nil
@@ -533,7 +533,7 @@ class StreamGroupCommandsTest {
 
     /// Redis creates consumers even above `maxmemory`, so its memory use can grow without limit.
     @Test
-    void aConsumerIsNotCreatedWithoutMemory() {
+    void consumerIsNotCreatedAboveMaxmemory() {
         transcriptOfOurs("""
                 > XADD s 1-1 a 1
                 < $1-1

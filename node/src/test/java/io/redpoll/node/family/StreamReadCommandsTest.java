@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 class StreamReadCommandsTest {
     @Test
-    void aTimeoutHasALimit() {
+    void outOfRangeBlockTimeoutIsRefused() {
         transcriptOfOurs("""
                 > XREAD BLOCK 9223372036854775807 STREAMS s $
                 < -ERR timeout is out of range
@@ -229,7 +229,7 @@ class StreamReadCommandsTest {
     }
 
     @Test
-    void aClaimWaitsAlthoughManyEntriesArePending() {
+    void claimBlocksAlthoughManyEntriesArePending() {
         transcriptOfOurs("""
                 > EVAL "for i = 1, 2000 do redis.call('XADD', KEYS[1], i, 'a', i) end" 1 s
                 < $nil
@@ -298,7 +298,7 @@ class StreamReadCommandsTest {
 
     @Test
     @Rotates
-    void otherClientsAreServedBetweenTheLongRepliesOfBlockedClients() throws IOException {
+    void longRepliesToBlockedClientsDoNotStarveOtherClients() throws IOException {
         var blocked = new ArrayList<RespClient>();
         try (var node = TestServers.start("--io-threads", "1", "--client-output-buffer-limit", "normal 1mb 0 0");
                 var client = new RespClient(node.port())) {

@@ -316,7 +316,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void incrbyfloatAcceptsItsLongResults() {
+    void incrbyfloatAcceptsItsOwnLongResultsAsInput() {
         transcriptOfOurs("""
             > INCRBYFLOAT n 1e300
             < $1%1$s0
@@ -444,7 +444,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void setComparesWithTheOldValue() {
+    void conditionalSetComparesWithTheOldValue() {
         transcriptOfOurs("""
                 > SET k a IFEQ a
                 < $nil
@@ -588,7 +588,7 @@ class StringCommandsTest {
     }
 
     @Test
-    void invalidExpiryIsReportedLast() {
+    void otherErrorsTakePrecedenceOverAnInvalidExpiry() {
         transcript("""
                 > SET k v EX -1 FOO
                 < -ERR syntax error

@@ -67,7 +67,7 @@ class UseCountTest {
             """;
 
     @Test
-    void everyWriteCountsAsUse() throws Exception {
+    void everyWriteIncrementsTheLfuCounter() throws Exception {
         var forgotten = new ArrayList<String>();
         try (var node = TestServers.start(
                         "--maxmemory-policy", "allkeys-lfu", "--lfu-log-factor", "0", "--lfu-decay-time", "0");

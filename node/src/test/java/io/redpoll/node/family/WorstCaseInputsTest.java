@@ -71,7 +71,7 @@ class WorstCaseInputsTest {
 
     @Test
     @Needs(TIME)
-    void largeHashStaysATableAfterItsLimitWasRaised() throws IOException {
+    void largeHashStaysAHashtableAfterTheListpackLimitIsRaised() throws IOException {
         eval("for i = 1, 2e4 do redis.call('HSET', 'h', i, i) end");
         client.ask("CONFIG SET hash-max-listpack-entries 1000000");
 

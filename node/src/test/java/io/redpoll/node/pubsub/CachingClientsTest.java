@@ -187,7 +187,7 @@ class CachingClientsTest {
 
     @Test
     @SuppressWarnings("deprecation") // existing applications use it
-    void lettuceCachesAndInvalidates() throws Exception {
+    void lettuceClientSideCacheIsInvalidated() throws Exception {
         var client = RedisClient.create(RedisURI.create("127.0.0.1", TestServers.nodePort()));
         try (var connection = client.connect();
                 var writer = new RespClient(TestServers.nodePort())) {

@@ -50,10 +50,10 @@ class ChannelsTest {
         for (int i = 0; i < 10; i++) {
             channels.subscribe(session, Kind.PATTERN, Name.of(Slice.of("*[" + "!".repeat(4_000) + "]" + i)));
         }
-        assertTrue(channels.matchingSteps(channel) > Call.EVENT_LOOP_WORK_MAX);
+        assertTrue(channels.patternMatchingCost(channel) > Call.EVENT_LOOP_WORK_MAX);
 
         channels.unsubscribeAll(session);
-        assertEquals(0, channels.matchingSteps(channel));
+        assertEquals(0, channels.patternMatchingCost(channel));
     }
 
     @Test
@@ -63,10 +63,10 @@ class ChannelsTest {
             channels.subscribe(session, Kind.CHANNEL, Name.of(Slice.of(name)));
             channels.subscribe(session, Kind.PATTERN, Name.of(Slice.of(name)));
         }
-        assertEquals(3, channels.eventSubscriptionCount());
+        assertEquals(3, channels.keyspaceEventSubscriptions());
 
         channels.unsubscribeAll(session);
-        assertEquals(0, channels.eventSubscriptionCount());
+        assertEquals(0, channels.keyspaceEventSubscriptions());
     }
 
     @Test

@@ -107,7 +107,7 @@ class ManyPatternsTest {
     }
 
     @Test
-    void blockingCommandDoesNotWaitForItsEvents() throws IOException {
+    void blockingCommandDoesNotWaitForItsKeyspaceEvents() throws IOException {
         client.ask("RPUSH " + KEY + " element");
         subscribe(VERY_MANY, "Klg");
         assertTrue(client.ask("BLPOP " + KEY + " 0").endsWith("$element]"));
@@ -137,7 +137,7 @@ class ManyPatternsTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Rotates
-    void removalsPauseWhileEventsWaitAndNoneIsLost(boolean evicts) throws Exception {
+    void keyRemovalPausesForQueuedEventsAndLosesNone(boolean evicts) throws Exception {
         int count = 40;
         for (int i = 0; i < count; i++) {
             client.ask("SET {slot}" + KEY + i + (evicts ? " v" : " v PX 1"));

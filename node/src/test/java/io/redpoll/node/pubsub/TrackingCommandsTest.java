@@ -65,7 +65,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void servedClientGetsASummaryIfManyOfItsKeysLeaveTheTable() throws IOException {
+    void trackingTableOverflowSendsServedClientAnInvalidateAll() throws IOException {
         try (var node = TestServers.start("--tracking-table-max-keys", "10");
                 var reader = new RespClient(node.port());
                 var writer = new RespClient(node.port())) {
@@ -115,7 +115,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void invalidationOfAnOwnChangeFollowsTheReply() {
+    void invalidationForAClientsOwnWriteFollowsTheReply() {
         transcript("""
                 t> HELLO 3
                 t< [$server, …
@@ -216,7 +216,7 @@ class TrackingCommandsTest {
     }
 
     @Test
-    void broadcastWithoutPrefixesAddsAllKeys() {
+    void broadcastWithoutPrefixesTracksAllKeys() {
         transcript("""
                 t> HELLO 3
                 t< [$server, …

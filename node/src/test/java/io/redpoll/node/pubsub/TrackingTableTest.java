@@ -65,7 +65,7 @@ class TrackingTableTest {
             }
             assertEquals(model.size(), table.keyCount());
         }
-        assertEquals(model.values().stream().mapToInt(Set::size).sum(), table.itemCount());
+        assertEquals(model.values().stream().mapToInt(Set::size).sum(), table.keySessionPairCount());
         while (model.size() > 1000) {
             assertTrue(table.removeRandomKey(ids));
             assertNotNull(ids.evictedKey);
@@ -73,7 +73,7 @@ class TrackingTableTest {
         }
         table.clear().run();
         assertEquals(0, table.keyCount());
-        assertEquals(0, table.itemCount());
+        assertEquals(0, table.keySessionPairCount());
         assertFalse(table.removeRandomKey(ids));
         assertEquals(before, SLAB.exactUsedBytes());
     }
@@ -101,7 +101,7 @@ class TrackingTableTest {
             connected.add(id);
             table.add(slice("k"), id);
         }
-        assertTrue(table.itemCount() <= 2, () -> table.itemCount() + " items");
+        assertTrue(table.keySessionPairCount() <= 2, () -> table.keySessionPairCount() + " items");
         assertTrue(table.remove(slice("k"), ids));
         assertTrue(taken().contains(99_999L));
         assertEquals(before, SLAB.exactUsedBytes());

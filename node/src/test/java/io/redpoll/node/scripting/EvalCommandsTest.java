@@ -264,7 +264,7 @@ class EvalCommandsTest {
     }
 
     @Test
-    void redisTableOffersItsFunctionsAndConstants() {
+    void luaRedisTableHasItsFunctionsAndConstants() {
         transcript("""
                 > EVAL "return redis.sha1hex('')" 0
                 < $da39a3ee5e6b4b0d3255bfef95601890afd80709

@@ -91,7 +91,7 @@ class FunctionCommandsTest {
 
     /// The order of the list is that of snapshots.
     @Test
-    void replacedLibraryComesAfterTheOthers() throws IOException {
+    void replacedLibraryIsListedLast() throws IOException {
         try (var node = TestServers.start();
                 var client = new RespClient(node.port())) {
             for (var name : List.of("first", "second", "first")) {

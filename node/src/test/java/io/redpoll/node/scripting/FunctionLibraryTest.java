@@ -9,7 +9,8 @@ import io.redpoll.node.memory.Allocations;
 import org.junit.jupiter.api.Test;
 
 class FunctionLibraryTest {
-    private final ScriptEngine engine = new ScriptEngine(new ScriptGlobals("7.2.4"), new RunningScripts().newSlot());
+    private final ScriptEngine engine =
+            new ScriptEngine(new ScriptGlobals("7.2.4"), new RunningScripts().newThreadSlot());
 
     @Test
     void longDescriptionIsNotDecoded() {
@@ -17,9 +18,9 @@ class FunctionLibraryTest {
         var text =
                 LuaString.of("#!lua name=lib\nredis.register_function{function_name = 'f', callback = function() end,"
                         + " description = ('\\196\\128aa'):rep(" + descriptionBytes / 4 + ")}");
-        LibraryLoader.loadAccepted(text, engine); // loads classes
+        LibraryLoader.loadAlreadyAccepted(text, engine); // loads classes
 
-        long bytes = Allocations.bytesOf(() -> LibraryLoader.loadAccepted(text, engine));
+        long bytes = Allocations.bytesOf(() -> LibraryLoader.loadAlreadyAccepted(text, engine));
 
         assertTrue(bytes < 2L * descriptionBytes, bytes + " bytes");
     }
@@ -27,7 +28,7 @@ class FunctionLibraryTest {
     @Test
     void functionThatWaitsForItsLibraryCanBeKilled() throws InterruptedException {
         var text = LuaString.of("#!lua name=lib\nredis.register_function('f', function() end)");
-        var library = LibraryLoader.loadAccepted(text, engine);
+        var library = LibraryLoader.loadAlreadyAccepted(text, engine);
         var endless = engine.newFunctionRun(1 << 20);
         Thread.ofPlatform().start(() -> library.acquireLock(endless)).join();
         var waiting = engine.newFunctionRun(1 << 20);

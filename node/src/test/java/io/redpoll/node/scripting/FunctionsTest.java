@@ -44,7 +44,7 @@ class FunctionsTest {
     void replacedLibraryFreesTheNamesOfItsFunctions() {
         var former = library("a", "f");
         functions.addAll(List.of(former, library("b", "g"), library("c", "h")), false);
-        long bytes = functions.heapBytesWith(List.of(), false);
+        long bytes = functions.heapBytesAfterAdding(List.of(), false);
         var seenBefore = functions.libraries();
         var newOwner = library("b", "f");
 
@@ -56,7 +56,7 @@ class FunctionsTest {
         assertEquals(
                 List.of("c", "b", "a"),
                 functions.libraries().stream().map(FunctionLibrary::name).toList());
-        assertEquals(bytes, functions.heapBytesWith(List.of(), false));
+        assertEquals(bytes, functions.heapBytesAfterAdding(List.of(), false));
         assertSame(former, seenBefore.iterator().next());
     }
 
@@ -82,7 +82,7 @@ class FunctionsTest {
 
         for (int i = 0; i < count; i++) {
             var library = library("l" + i, "f" + i);
-            Functions.requireRoom(functions.heapBytesWith(List.of(library), false), Long.MAX_VALUE);
+            Functions.requireWithinHeapLimit(functions.heapBytesAfterAdding(List.of(library), false), Long.MAX_VALUE);
             functions.add(library, true);
         }
 

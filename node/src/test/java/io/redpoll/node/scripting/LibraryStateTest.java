@@ -144,7 +144,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void storedCoroutineIsChargedToTheCurrentCaller() throws IOException {
+    void storedCoroutineCountsTowardsTheCurrentCallersMemory() throws IOException {
         load("local step", """
                 step = step or coroutine.wrap(function()
                   local function deep(n) if n == 0 then return 0 end return 1 + deep(n - 1) end
@@ -187,7 +187,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void loadingDoesNotDependOnTheHashesOfTables() throws IOException {
+    void libraryLoadDoesNotDependOnTableHashCodes() throws IOException {
         var variables = """
                 local lengths = {}
                 for i = 1, 200 do
@@ -221,7 +221,7 @@ class LibraryStateTest {
     }
 
     @Test
-    void replacedLibraryIsChargedUntilItsCallEnds() throws Exception {
+    void replacedLibraryCountsAsUsedMemoryUntilItsCallEnds() throws Exception {
         var body =
                 "text = text or ('x'):rep(%d) %s return 1".formatted(Functions.HEAP_BYTES_MAX / 3 * 2, SLOW_IF_ASKED);
         load("local text", body);

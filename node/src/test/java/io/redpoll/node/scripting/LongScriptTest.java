@@ -126,7 +126,7 @@ class LongScriptTest {
     }
 
     @Test
-    void clientIsClosedOnceHoweverManyRepliesOfItsScriptAreRefused() throws Exception {
+    void clientIsClosedOnceEvenIfManyScriptRepliesAreRefused() throws Exception {
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
             other.ask("SETRANGE large 4000000 x");
@@ -242,7 +242,7 @@ class LongScriptTest {
 
     /// A script that was quick before runs on the event loop, and moves to another thread if it is not quick this time.
     @Test
-    void quickScriptThatRunsLongLocksOnlyItsKeysAndCanBeKilled() throws Exception {
+    void unexpectedlySlowScriptLocksOnlyItsKeysAndCanBeKilled() throws Exception {
         var text = "EVAL \"while ARGV[1] == 'long' do redis.call('get', KEYS[1]) end return 1\" 1 {k}1 ";
         try (var script = new RespClient(node.port());
                 var other = new RespClient(node.port())) {
@@ -308,7 +308,7 @@ class LongScriptTest {
     }
 
     @Test
-    void runningTransactionStaysChargedAfterItsClientHasLeft() throws Exception {
+    void runningTransactionCountsAsMemoryAfterItsClientLeaves() throws Exception {
         try (var other = new RespClient(node.port())) {
             try (var script = new RespClient(node.port())) {
                 script.ask("MULTI");

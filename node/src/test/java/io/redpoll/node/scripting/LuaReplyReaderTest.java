@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class LuaReplyReaderTest {
     @Test
-    void readsNothingBeyondTheReply() {
+    void readerStopsAtTheEndOfTheReply() {
         var reply = new RespWriter(ByteBufAllocator.DEFAULT);
         reply.array(1);
         int size = reply.size();

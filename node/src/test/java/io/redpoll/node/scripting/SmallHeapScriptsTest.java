@@ -64,7 +64,7 @@ class SmallHeapScriptsTest {
     }
 
     @Test
-    void operandsOfAMetamethodCountUntilItReturns() throws IOException {
+    void metamethodOperandsCountAsMemoryUntilItReturns() throws IOException {
         var reply = eval("""
                 local mt, depth, clear, step = {}, 0
                 local other = setmetatable({}, mt)
@@ -107,7 +107,7 @@ class SmallHeapScriptsTest {
 
     @Test
     @Rotates
-    void libraryWhoseTablesWouldFillTheHeapLaterDoesNotPreventTheStart(@TempDir Path directory) throws IOException {
+    void nodeStartsDespiteALibraryThatWouldLaterFillTheHeap(@TempDir Path directory) throws IOException {
         var variables = """
                 local tables = {}
                 local function make(n, ...)
@@ -134,7 +134,7 @@ class SmallHeapScriptsTest {
     }
 
     @Test
-    void libraryWithALongTextDoesNotKeepOthersFromBeingUnloaded() throws IOException {
+    void libraryWithALongSourceDoesNotPreventUnloadingOthers() throws IOException {
         assertEquals("$long", load("long", "--" + "x".repeat(400_000) + "\n", ""));
         for (int i = 0; i < 20; i++) {
             assertEquals("$f" + i, load("f" + i, "local s", "s = ('x'):rep(390000)"));
@@ -148,7 +148,7 @@ class SmallHeapScriptsTest {
     }
 
     @Test
-    void shrunkLibraryIsChargedTheSizeItNeedsAtRestart() throws IOException {
+    void shrunkLibraryCountsWithTheSizeItNeedsAtRestart() throws IOException {
         var variables = "local s = 'x' for i = 1, 20 do s = s .. s end";
         assertEquals("$first", load("first", variables, "s = #s:upper()"));
         client.ask("FCALL first 0");

@@ -183,7 +183,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void databasesCanBeLimited() {
+    void userCanBeRestrictedToDatabases() {
         transcriptOfOurs("""
             > ACL SETUSER u reset on nopass +@all ~* &* db=1,2
             < +OK
@@ -328,7 +328,7 @@ class AclCommandsTest {
     @Test
     @Needs(PROCESS)
     @Rotates
-    void textOfAUserIsChargedToTheHeap(@TempDir Path directory) throws Exception {
+    void aclUserDescriptionCountsTowardsTheHeapBudget(@TempDir Path directory) throws Exception {
         var patterns = IntStream.range(0, 120).mapToObj(i -> " ~" + i + "x".repeat(60_000));
         var file = Files.writeString(
                 directory.resolve("users.acl"), "user large" + patterns.collect(Collectors.joining()));
@@ -440,7 +440,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void rulesThatChangeNothingAreKept() {
+    void redundantRulesStayInAclList() {
         transcriptOfOurs("""
             > ACL SETUSER u reset +@all +get +@read -set +set
             < +OK
@@ -454,7 +454,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void aclLoadClosesOnlyConnectionsThatHaveLostTheirUserOrChannel(@TempDir Path directory) throws IOException {
+    void aclLoadClosesOnlyClientsThatLostTheirUserOrChannel(@TempDir Path directory) throws IOException {
         var file = Files.writeString(directory.resolve("users.acl"), "user a on >1 &* +@all\nuser b on >1 +@all\n");
         try (var node = TestServers.start("--aclfile", file.toString());
                 var changed = new RespClient(node.port());
@@ -501,7 +501,7 @@ class AclCommandsTest {
     }
 
     @Test
-    void queuedCommandsAreCheckedForTheDatabaseThatTheyWillRunIn() {
+    void queuedCommandsAreCheckedAgainstTheirSelectedDatabase() {
         transcriptOfOurs("""
             > ACL SETUSER u reset on nopass "(db=0,1 +@all -@read ~*)" "(db=2,3 +@all -@write ~*)"
             < +OK

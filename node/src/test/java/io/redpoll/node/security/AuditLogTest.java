@@ -124,7 +124,7 @@ class AuditLogTest {
                 .mapToLong(entry -> entry.has("lines") ? entry.get("lines").getAsLong() : 1)
                 .sum();
         assertEquals(2_000, attempts);
-        assertTrue(Files.size(file) < 2 * AuditLog.REFUSAL_CHARACTERS_PER_MINUTE_MAX);
+        assertTrue(Files.size(file) < 2 * AuditLog.DENIAL_CHARS_PER_MINUTE_MAX);
     }
 
     @Test

@@ -110,7 +110,7 @@ class PeerRightsTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"", SECRET})
-    void outsideAClusterEachUserMayCallWhatItsCommandsAllow(String secret) {
+    void commandPermissionsDecidePeerRightsOutsideACluster(String secret) {
         try (var node = start("--cluster-secret", secret)) {
             assertOthersGetNothing(node);
             assertAllows(node, "replica", "replica", union(WITH_PING, WITH_PSYNC));
@@ -326,7 +326,7 @@ class PeerRightsTest {
     }
 
     @Test
-    void applicationUsersCannotKeepReplicasOut() throws IOException {
+    void applicationUsersCannotLockOutReplicas() throws IOException {
         var connections = new ArrayList<RespClient>();
         try (var node = start();
                 var replica = new TestPeer(node.port(), "replica", "replica")) {

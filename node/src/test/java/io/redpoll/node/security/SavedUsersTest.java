@@ -22,7 +22,7 @@ class SavedUsersTest {
     private final Users users = new Users(new AclLog(() -> 0, _ -> "", Clock.SYSTEM, new AuditLog()), () -> false);
 
     @Test
-    void patternsThatAddUpToAllKeysAreLoaded() {
+    void patternsThatTogetherMatchAllKeysAreLoaded() {
         users.applyRules("u", List.of("%W~*", "~a", "%R~*"), TABLE);
         assertLoads();
     }

@@ -47,8 +47,8 @@ class UserChangesTest {
         Member(String name, String... lines) throws IOException {
             users.replaceAll(Stream.of(lines).map(UserChangesTest::words).toList(), TABLE);
             var home = Files.createDirectories(directory.resolve(name));
-            changes.start(agreed, new ConfiguredUsers(home, users, true), TABLE);
-            changes.publishEdits(TABLE);
+            changes.loadInitialUsers(agreed, new ConfiguredUsers(home, users, true), TABLE);
+            changes.proposeLocalEdits(TABLE);
         }
 
         @Override
@@ -77,12 +77,13 @@ class UserChangesTest {
 
         @Nullable
         String set(String name, String rules) {
-            return changes.setInCluster(name, words(rules), TABLE).join();
+            return changes.setUserInCluster(name, words(rules), TABLE).join();
         }
 
         int remove(String name) {
             var removed = new AtomicInteger();
-            assertNull(changes.removeInCluster(List.of(name), removed, TABLE).join());
+            assertNull(
+                    changes.removeUsersInCluster(List.of(name), removed, TABLE).join());
             return removed.get();
         }
 
@@ -100,7 +101,7 @@ class UserChangesTest {
     }
 
     @Test
-    void changesOnNodesWithOldUsersAllTakeEffect() throws IOException {
+    void changesFromNodesWithStaleUserListsAllTakeEffect() throws IOException {
         var first = new Member("first");
         var second = new Member("second");
         var third = new Member("third");
@@ -151,10 +152,10 @@ class UserChangesTest {
     }
 
     @Test
-    void fileThatWasLoadedDoesNotUndoLaterCommands() throws IOException {
+    void loadedAclFileDoesNotUndoLaterAclCommands() throws IOException {
         var node = new Member("node", "a off");
         var lines = node.users.validateAndNormalize(List.of(words("a on")), TABLE);
-        assertNull(node.changes.loadInCluster(lines, TABLE).join());
+        assertNull(node.changes.loadUsersInCluster(lines, TABLE).join());
         assertEquals(1, node.remove("a"));
         assertEquals(List.of("default"), new Member("node", "a on").enabled());
     }
@@ -176,7 +177,7 @@ class UserChangesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"a\tb on", "a\nb on", "user &channel", "user (&channel)", "user reset &channel", "Ā on"})
-    void usersThatCouldPreventAStartAreNotTakenFromAPeer(String line) throws IOException {
+    void usersFromAPeerAreRejectedIfTheyCouldBreakStartup(String line) throws IOException {
         var next = ClusterUsers.newBuilder().setVersion(1).addUsers("other on resetchannels &channel");
         var changes = new Member("first").changes;
         assertTrue(changes.canLoad(next.build(), TABLE));

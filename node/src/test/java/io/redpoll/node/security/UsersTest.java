@@ -128,7 +128,7 @@ class UsersTest {
     }
 
     @Test
-    void allRulesTogetherHaveALimit() {
+    void totalSizeOfAllRulesIsLimited() {
         var rules = List.of("~" + "x".repeat(4 << 20));
         int count = 0;
         CommandException refusal = null;
@@ -178,7 +178,7 @@ class UsersTest {
     }
 
     @Test
-    void charactersThatNeedAnEscapeCountMore() {
+    void escapedCharactersCountMoreTowardsTheLimit() {
         var control = "\1".repeat(10_000);
         long before = users.heapBytes();
 

@@ -178,11 +178,11 @@ public final class SentinelRespServer implements AutoCloseable {
         } catch (IllegalArgumentException e) {
             throw new IOException(e.getMessage(), e);
         }
-        users.onChange(peerServer::endCallsWithRevokedRights);
+        users.setChangeListener(peerServer::endCallsWithRevokedRights);
         accounts.load(commands);
         if (AclConfig.of(directives).aclFile().isEmpty()) {
             var changed = new ChangedUsers(users, config.file());
-            users.onChange(() -> {
+            users.setChangeListener(() -> {
                 peerServer.endCallsWithRevokedRights();
                 changed.recordChanges();
             });
