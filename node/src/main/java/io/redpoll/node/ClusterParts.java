@@ -144,7 +144,7 @@ final class ClusterParts implements AutoCloseable {
 
     /// Passes each new cluster map to the parts that depend on the role or on the slots.
     void subscribeToMapChanges(ShardMember member, KeyWaits keyWaits, Channels channels) {
-        controlLink.addMapListener(member::onMapChanged);
+        controlLink.addMapListener(member::onSlotMapChanged);
         controlLink.addMapListener(map -> keyWaits.redirectAll());
         controlLink.addMapListener(map -> channels.endSubscriptionsOfLostSlots(
                 slot -> map.belongsToOwnShard(slot) || map.stateOf(slot).isImporting()));
@@ -195,7 +195,7 @@ final class ClusterParts implements AutoCloseable {
     /// @return null if the node is empty now, otherwise an error message
     @Nullable
     String deleteOldCopies(String otherKeysError) {
-        return returningSlotGuard.deleteAllLocalCopies(otherKeysError);
+        return returningSlotGuard.deleteAllLocalStaleKeys(otherKeysError);
     }
 
     /// The commands that exist only in cluster mode.

@@ -119,7 +119,7 @@ final class GracefulShutdown implements Shutdown {
     }
 
     private void run(Saving saving, boolean now, boolean force) {
-        if (state.is(ServingState.LOADING)) {
+        if (state.hasRestriction(ServingState.LOADING)) {
             exitListener.run();
             exit(); // data that is only partly loaded must not replace the file
             return;

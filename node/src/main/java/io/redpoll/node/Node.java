@@ -165,7 +165,7 @@ public final class Node implements AutoCloseable {
     /// Creates the state of a node that is loading, and is not a master yet.
     private static ServingState newServingState(Config config, String nodeId) {
         var state = new ServingState(ClusterConfig.of(config).isEnabled(), nodeId);
-        state.restrict(ServingState.LOADING | ServingState.REPLICA);
+        state.addRestrictions(ServingState.LOADING | ServingState.REPLICA);
         state.setPreferredEndpoint(
                 config.subscribe(ClusterConfig::of, next -> state.setPreferredEndpoint(next.preferredEndpoint()))
                         .preferredEndpoint());
@@ -290,7 +290,7 @@ public final class Node implements AutoCloseable {
 
     /// What the node is doing while it starts or shuts down; empty while it serves.
     String progressText() {
-        if (state.is(ServingState.LOADING)) {
+        if (state.hasRestriction(ServingState.LOADING)) {
             return "Loading %.0f %%"
                     .formatted(persistence.recovery().loader().progress().percent());
         }
@@ -316,7 +316,7 @@ public final class Node implements AutoCloseable {
     @Override
     public void close() {
         if (cluster != null) {
-            cluster.meetService().resignSentinel();
+            cluster.meetService().transferSentinelLeadership();
         }
         maintenance.defragmenter.close();
         server.close();

@@ -32,11 +32,11 @@ final class NodeHealth {
     /// Reasons not to send clients here; empty if there are none.
     List<String> reasonsNotReady() {
         var obstacles = new ArrayList<String>();
-        if (state.is(ServingState.LOADING)) {
+        if (state.hasRestriction(ServingState.LOADING)) {
             obstacles.add("the data is being loaded");
             return obstacles; // it has no role yet
         }
-        if (state.is(ServingState.SAVE_FAILED)) {
+        if (state.hasRestriction(ServingState.SAVE_FAILED)) {
             obstacles.add("the last snapshot failed, writes are refused");
         }
         if (shutdown.isInProgress()) {
@@ -62,7 +62,7 @@ final class NodeHealth {
     /// A master that hands its shard over is still the master: it delays writes until the new master has taken
     /// over.
     List<String> reasonsNotMaster() {
-        if (state.is(ServingState.LOADING)) {
+        if (state.hasRestriction(ServingState.LOADING)) {
             return List.of("the data is being loaded");
         }
         return member.isMaster() ? List.of() : List.of("a replica");

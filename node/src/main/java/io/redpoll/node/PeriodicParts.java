@@ -42,7 +42,7 @@ final class PeriodicParts implements AutoCloseable {
         blockingTasks.add(replication.migrator::closeIdleConnections);
         if (cluster != null) {
             blockingTasks.add(cluster.slotMigrations()::tick);
-            blockingTasks.add(cluster.staleKeyCleaner()::tick);
+            blockingTasks.add(cluster.staleKeyCleaner()::startCleanupIfNeeded);
             blockingTasks.add(
                     () -> acl.userChanges.proposeLocalEdits(core.commands().get()));
         }

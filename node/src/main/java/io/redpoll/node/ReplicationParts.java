@@ -74,7 +74,7 @@ final class ReplicationParts {
                 storage.random,
                 peers.sentinels,
                 () -> core.state().slotMap().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
-        member.onRoleSaved(
+        member.setRoleSavedListener(
                 master -> Thread.startVirtualThread(() -> ReplicationConfig.storeCurrentMaster(config, master)));
         config.addAfterRewriteTask(_ -> member.onConfigRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
         member.setLeaseRequired(
@@ -86,19 +86,20 @@ final class ReplicationParts {
                 peers.channels,
                 peers.tls,
                 core.timer());
-        config.subscribe(ReplicationConfig::of, next -> member.applyServingLimits());
+        config.subscribe(ReplicationConfig::of, next -> member.updateServingRestrictions());
         member.configureStrictMode(config.subscribe(StrictConfig::of, next -> {
             next.checkCombinations();
             member.configureStrictMode(next);
         }));
         broadcast = member.createReplicaBroadcast();
-        member.onPublication(message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forward));
+        member.setPublicationListener(
+                message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forward));
     }
 
     private static NodeEntry createAnnouncement(Config config, String nodeId, StateDirectory stateDirectory)
             throws IOException {
         try {
-            return NodeAnnouncement.of(config, nodeId, stateDirectory.path());
+            return NodeAnnouncement.createNodeEntry(config, nodeId, stateDirectory.path());
         } catch (IOException e) {
             stateDirectory.close();
             throw e;

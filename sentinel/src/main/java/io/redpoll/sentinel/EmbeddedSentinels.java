@@ -36,7 +36,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
                 site.directory(),
                 self,
                 site.server(),
-                new NodeLogin(site.peers()),
+                new NodeLogin(site.peerChannels()),
                 site.tls(),
                 new InitialGroup(
                         InitialGroup.Origin.NODE,
@@ -59,7 +59,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
         }
 
         @Override
-        public boolean wasRemoved() {
+        public boolean wasRemovedFromGroup() {
             return controlPlane.wasRemoved();
         }
 

@@ -182,12 +182,12 @@ final class ScaleBenchmark {
         }
 
         @Override
-        public NodeEntry self() {
+        public NodeEntry ownNode() {
             return node.entry();
         }
 
         @Override
-        public ClusterMap map() {
+        public ClusterMap newestMap() {
             return map;
         }
 

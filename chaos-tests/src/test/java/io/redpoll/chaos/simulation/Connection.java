@@ -175,7 +175,7 @@ final class Connection implements Feed.Transport {
     /// Called regularly by the master.
     void tick() {
         var open = Objects.requireNonNull(feed);
-        if (server.nowNs() - open.progress().heardAtNs() > ONE_WAY_NS_MAX) {
+        if (server.nowNs() - open.progress().lastHeardAtNs() > ONE_WAY_NS_MAX) {
             open.disconnect("the connection was lost");
         } else if (open.timeUntilHeartbeatNs() <= 0) {
             wake();

@@ -122,7 +122,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
         this.machine = machine;
         var random = machine.world.random();
         identity = NodeIdentity.open(DIRECTORY, machine.disk(), random);
-        self = Master.ofNode(identity.nodeId(), "node", machine.place + 1);
+        self = Master.withIdAndAddress(identity.nodeId(), "node", machine.place + 1);
         journal = new Journal(CONFIG);
         try {
             loaded = load(data);
@@ -166,7 +166,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     void start() throws IOException {
-        caughtUp = EpochTables.isCompleteShardData(loaded, identity.shardId());
+        caughtUp = EpochTables.hasLoadedCompleteShard(loaded, identity.shardId());
         configure();
         if (machine.map().getVersion() > 0) {
             apply(machine.map());
@@ -252,7 +252,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     @Override
     public boolean isCaughtUp() {
-        return link == null ? caughtUp : link.isCaughtUp();
+        return link == null ? caughtUp : link.hasCompleteCopy();
     }
 
     @Override
@@ -300,7 +300,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
                 following.stop();
                 following.disconnect();
             }
-            caughtUp = following.isCaughtUp();
+            caughtUp = following.hasCompleteCopy();
         }
     }
 
@@ -315,7 +315,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     @Override
     public void startFollowing(Master master) {
         stopFollowing();
-        state.restrict(ServingState.REPLICA);
+        state.addRestrictions(ServingState.REPLICA);
         var transport = new Connection.Dialer(this);
         link = new FeedReceiver(this, transport, journal, identity, true, lease, SETTINGS, machine, master, caughtUp);
         transport.receiver(link);
@@ -372,8 +372,8 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
                 .setMasterId(link == null ? "" : link.master().id())
                 .setCaughtUp(isCaughtUp())
                 .setLinkUp(isLinked())
-                .setStrictReplicas(isMaster ? agreement.configuredReplicaCount() : 0)
-                .setStrictWaiting(isMaster && !agreement.isReached())
+                .setStrictReplicas(isMaster ? agreement.configuredAckCount() : 0)
+                .setStrictWaiting(isMaster && !agreement.isAgreementReached())
                 .setVotersVersion(agreement.votersVersion())
                 .setMissedMaster(!wasCurrent && !isMaster && !isLinked())
                 .build();
@@ -396,7 +396,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     ///
     /// @param noAnswer receives true if the command was refused, and false if it may or may not have run
     void run(ClientCommand command, Consumer<ClientReply> answer, Consumer<Boolean> noAnswer) {
-        if (!role.isMaster() || state.is(ServingState.REPLICA)) {
+        if (!role.isMaster() || state.hasRestriction(ServingState.REPLICA)) {
             noAnswer.accept(true);
             return;
         }

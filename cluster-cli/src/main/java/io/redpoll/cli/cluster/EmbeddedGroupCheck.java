@@ -17,7 +17,7 @@ public final class EmbeddedGroupCheck {
     /// @param timeoutSeconds how long to wait for a node's answer
     public static List<String> findProblems(ClusterView view, RpcChannels channels, long timeoutSeconds) {
         var map = view.map();
-        if (EmbeddedSentinel.isGroupForming(map)) {
+        if (EmbeddedSentinel.needsMoreSentinels(map)) {
             return List.of("only %d of %d sentinels in the nodes %s joined"
                     .formatted(
                             map.getSentinelsCount(),

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// the file on a thread of its own.
 final class BackupSending implements StreamObserver<BackupRequest> {
     private static final Logger LOG = Logger.getLogger(BackupSending.class.getName());
-    private static final int PART_BYTES = 256 << 10;
+    private static final int CHUNK_BYTES = 256 << 10;
     private static final int REQUEST_TIMEOUT_SECONDS = 30;
     private static final String NOT_MASTER_MESSAGE = "the node is not the master of its shard";
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -41,7 +41,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     /// How long the file keeps its disk space if the tool reads nothing.
     private static final long SEND_TIMEOUT_NS = TimeUnit.MINUTES.toNanos(5);
 
-    private final ShardMember member;
+    private final ShardMember shardMember;
     private final Saver saver;
     private final Clock wallClock;
     private final MonotonicClock clock;
@@ -58,12 +58,12 @@ final class BackupSending implements StreamObserver<BackupRequest> {
     private String failureReason = "the data could not be written: the log says why";
 
     BackupSending(
-            ShardMember member,
+            ShardMember shardMember,
             Saver saver,
             Clock wallClock,
             ServerCallStreamObserver<BackupReply> replies,
             MonotonicClock clock) {
-        this.member = member;
+        this.shardMember = shardMember;
         this.saver = saver;
         this.wallClock = wallClock;
         this.clock = clock;
@@ -129,7 +129,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             return true;
         }
         requestWaitedMs += timeoutMs;
-        if (!member.isMaster()) {
+        if (!shardMember.isMaster()) {
             fail(NOT_MASTER_MESSAGE); // a rollback or a full resynchronization may wait for this snapshot
         } else if (requestWaitedMs >= TimeUnit.SECONDS.toMillis(REQUEST_TIMEOUT_SECONDS)) {
             fail("cluster-cli did not request the snapshot within " + REQUEST_TIMEOUT_SECONDS + " s");
@@ -145,17 +145,17 @@ final class BackupSending implements StreamObserver<BackupRequest> {
             return;
         }
         hasSnapshot = true;
-        if (!member.isMaster()) {
+        if (!shardMember.isMaster()) {
             fail(NOT_MASTER_MESSAGE);
             return;
         }
         replies.onNext(BackupReply.newBuilder()
                 .setCut(CutMade.newBuilder()
-                        .setShardId(member.shardId())
-                        .setNodeId(member.nodeId())
-                        .setPosition(member.data().position())
+                        .setShardId(shardMember.shardId())
+                        .setNodeId(shardMember.nodeId())
+                        .setPosition(shardMember.data().journalPosition())
                         .setTimeMs(wallClock.nowMs())
-                        .setKeys(member.data().keyCount()))
+                        .setKeys(shardMember.data().keyCount()))
                 .build());
         lastSentAtNs = clock.nowNs();
     }
@@ -178,7 +178,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     private void sendFile(FileChannel file) throws IOException {
         long size = file.size();
-        var buffer = ByteBuffer.allocate(PART_BYTES);
+        var buffer = ByteBuffer.allocate(CHUNK_BYTES);
         lastSentAtNs = clock.nowNs();
         for (long at = 0; at < size && !isAborted; ) {
             if (!replies.isReady()) {

@@ -16,13 +16,13 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     /// Each backup has a thread, a temporary file and buffers.
     private static final int CONCURRENT_BACKUPS_MAX = 4;
 
-    private final ShardMember member;
+    private final ShardMember shardMember;
     private final Saver saver;
     private final Clock wallClock;
     private final Semaphore backupPermits = new Semaphore(CONCURRENT_BACKUPS_MAX);
 
-    public BackupService(ShardMember member, Saver saver, Clock wallClock) {
-        this.member = member;
+    public BackupService(ShardMember shardMember, Saver saver, Clock wallClock) {
+        this.shardMember = shardMember;
         this.saver = saver;
         this.wallClock = wallClock;
     }
@@ -31,7 +31,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
     public StreamObserver<BackupRequest> snapshot(StreamObserver<BackupReply> observer) {
         var replies = (ServerCallStreamObserver<BackupReply>) observer;
         var sender = new BackupSending(
-                member, saver, wallClock, replies, member.data().monotonicClock());
+                shardMember, saver, wallClock, replies, shardMember.data().monotonicClock());
         if (!backupPermits.tryAcquire()) {
             sender.abort();
             replies.onError(Status.RESOURCE_EXHAUSTED

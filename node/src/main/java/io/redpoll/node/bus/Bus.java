@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 /// own, sends. If a node is too slow, messages to it are dropped and counted, so that publishers never wait.
 public final class Bus implements Broadcast, AutoCloseable {
     private final Supplier<SlotMap> currentMap;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final LongAdder droppedMessages = new LongAdder();
     private final ScheduledExecutorService senderThread = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("bus").daemon().factory());
@@ -38,9 +38,9 @@ public final class Bus implements Broadcast, AutoCloseable {
     private record Routes(@Nullable SlotMap map, List<BusConnection> toAllNodes, List<BusConnection> toOwnShard) {}
 
     /// @param currentMap returns the newest map
-    public Bus(Supplier<SlotMap> currentMap, PeerChannels peers) {
+    public Bus(Supplier<SlotMap> currentMap, PeerChannels peerChannels) {
         this.currentMap = currentMap;
-        this.peers = peers;
+        this.peerChannels = peerChannels;
     }
 
     /// Closes the connections to nodes that were removed or have another address.
@@ -72,7 +72,7 @@ public final class Bus implements Broadcast, AutoCloseable {
             var receiver = new Receiver(node.getId(), node.getHost(), node.getPeerPort());
             var connection = connections.remove(receiver);
             if (connection == null) {
-                connection = new BusConnection(node, peers, senderThread, droppedMessages);
+                connection = new BusConnection(node, peerChannels, senderThread, droppedMessages);
             }
             kept.put(receiver, connection);
             if (own != null && own.equals(map.shardOfNode(node.getId()))) {
@@ -99,7 +99,7 @@ public final class Bus implements Broadcast, AutoCloseable {
         if (connections.isEmpty()) {
             return;
         }
-        var publication = Publications.of(channel, message, isSharded);
+        var publication = Publications.copyOf(channel, message, isSharded);
         for (var connection : connections) {
             connection.offer(publication);
         }

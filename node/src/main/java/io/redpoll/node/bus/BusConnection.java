@@ -37,9 +37,9 @@ final class BusConnection {
     private static final long KEEP_ALIVE_TIMEOUT_SECONDS = 5;
 
     /// The heap of a channel with its stream. TLS needs the larger part.
-    private static final int HEAP_BYTES = 16 << 10;
+    private static final int CHANNEL_HEAP_BYTES = 16 << 10;
 
-    private static final int HEAP_BYTES_WITH_TLS = 40 << 10;
+    private static final int TLS_CHANNEL_HEAP_BYTES = 40 << 10;
 
     /// gRPC queues each message for the channel's event loop, in 230 bytes of heap. They are charged in groups.
     private static final int MESSAGES_PER_BATCH = 16;
@@ -52,10 +52,10 @@ final class BusConnection {
 
     private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
     private final EventLoop loop = PeerChannels.nextLoop();
-    private final String host;
-    private final int port;
+    private final String peerHost;
+    private final int peerRespPort;
     private final int peerPort;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final ScheduledExecutorService senderThread;
     private final LongAdder droppedMessages;
     private final Outbox outbox;
@@ -78,11 +78,14 @@ final class BusConnection {
     private boolean isWaitingForEventLoop;
 
     BusConnection(
-            NodeEntry node, PeerChannels peers, ScheduledExecutorService senderThread, LongAdder droppedMessages) {
-        this.host = node.getHost(); // the whole entry may be large
-        this.port = node.getPort();
+            NodeEntry node,
+            PeerChannels peerChannels,
+            ScheduledExecutorService senderThread,
+            LongAdder droppedMessages) {
+        this.peerHost = node.getHost(); // the whole entry may be large
+        this.peerRespPort = node.getPort();
         this.peerPort = node.getPeerPort();
-        this.peers = peers;
+        this.peerChannels = peerChannels;
         this.senderThread = senderThread;
         this.droppedMessages = droppedMessages;
         this.outbox = new Outbox(droppedMessages);
@@ -113,7 +116,7 @@ final class BusConnection {
     private void warnOnce(String reason) {
         if (!hasWarned.get() && hasWarned.compareAndSet(false, true)) {
             LOG.log(Level.WARNING, "Pub/sub messages do not reach {0}:{1}: {2}", new Object[] {
-                host, Integer.toString(port), reason
+                peerHost, Integer.toString(peerRespPort), reason
             });
         }
     }
@@ -133,12 +136,14 @@ final class BusConnection {
         if (isClosed) {
             return;
         }
-        if (!heap.tryCharge(BATCH_HEAP_BYTES + (peers.usesTls() ? HEAP_BYTES_WITH_TLS : HEAP_BYTES))) {
+        if (!heap.tryCharge(
+                BATCH_HEAP_BYTES + (peerChannels.usesTls() ? TLS_CHANNEL_HEAP_BYTES : CHANNEL_HEAP_BYTES))) {
             warnOnce("the heap has no room for the connection");
             disconnectAndRetryLater();
             return;
         }
-        var opened = peers.builderFor(host, peerPort)
+        var opened = peerChannels
+                .builderFor(peerHost, peerPort)
                 .eventLoopGroup(loop)
                 .directExecutor()
                 .disableRetry() // gRPC would keep the messages until the stream's only reply
@@ -173,7 +178,9 @@ final class BusConnection {
             }
         }
         if (hasWarned.compareAndSet(true, false)) {
-            LOG.log(Level.INFO, "Pub/sub messages reach {0}:{1} again", new Object[] {host, Integer.toString(port)});
+            LOG.log(Level.INFO, "Pub/sub messages reach {0}:{1} again", new Object[] {
+                peerHost, Integer.toString(peerRespPort)
+            });
         }
     }
 

@@ -15,20 +15,20 @@ public final class BusService extends BusGrpc.BusImplBase {
     private static final HeapAccount MESSAGE_COPIES_HEAP = HeapBudget.COMMANDS.openAccount();
 
     /// Smaller copies are not charged, so that they are never dropped.
-    private static final int CHARGED_BYTES_MIN = 16 << 10;
+    private static final int ACCOUNTED_COPY_BYTES_MIN = 16 << 10;
 
     /// Each call has its own thread, and a delivery keeps an uncharged list of the patterns that match.
     static final int CONCURRENT_DELIVERIES_MAX = 4;
 
     private final Semaphore deliveryPermits = new Semaphore(CONCURRENT_DELIVERIES_MAX, true);
-    private final Consumer<Publication> subscribers;
+    private final Consumer<Publication> deliverToSubscribers;
 
     public BusService(Channels channels) {
         this(publication -> runIfCopyFits(publication, () -> publishCopy(channels, publication)));
     }
 
-    BusService(Consumer<Publication> subscribers) {
-        this.subscribers = subscribers;
+    BusService(Consumer<Publication> deliverToSubscribers) {
+        this.deliverToSubscribers = deliverToSubscribers;
     }
 
     /// Delivers a message from this node's master to all subscribers here, without delaying the replication for long.
@@ -48,7 +48,7 @@ public final class BusService extends BusGrpc.BusImplBase {
     /// Drops the message if the heap has no room for a copy.
     private static void runIfCopyFits(Publication publication, Runnable publishCopy) {
         int bytes = publication.getSerializedSize();
-        if (bytes < CHARGED_BYTES_MIN) {
+        if (bytes < ACCOUNTED_COPY_BYTES_MIN) {
             publishCopy.run();
         } else if (MESSAGE_COPIES_HEAP.tryCharge(bytes)) {
             try {
@@ -79,7 +79,7 @@ public final class BusService extends BusGrpc.BusImplBase {
                 received++;
                 deliveryPermits.acquireUninterruptibly();
                 try {
-                    subscribers.accept(publication);
+                    deliverToSubscribers.accept(publication);
                 } finally {
                     deliveryPermits.release();
                 }

@@ -16,7 +16,7 @@ public final class Outbox {
     private static final Logger LOG = Logger.getLogger(Outbox.class.getName());
 
     /// The memory of a message besides its bytes: the object and its place in the queue.
-    private static final long OVERHEAD_BYTES = 100;
+    private static final long MESSAGE_OVERHEAD_BYTES = 100;
 
     /// gRPC copies a message for each receiver. From this size, the copy needs room under the ceiling.
     private static final int LARGE_MESSAGE_BYTES = 64 << 10;
@@ -31,7 +31,7 @@ public final class Outbox {
 
     /// @param droppedMessages counts the messages for which there was no room
     public Outbox(LongAdder droppedMessages) {
-        this(droppedMessages, QueuedPublications.PROCESS);
+        this(droppedMessages, QueuedPublications.PROCESS_WIDE);
     }
 
     Outbox(LongAdder droppedMessages, QueuedPublications queuedPublications) {
@@ -99,6 +99,6 @@ public final class Outbox {
     }
 
     private static long memoryBytes(Publication publication) {
-        return OVERHEAD_BYTES + publication.getSerializedSize();
+        return MESSAGE_OVERHEAD_BYTES + publication.getSerializedSize();
     }
 }

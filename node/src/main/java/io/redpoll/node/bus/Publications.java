@@ -13,7 +13,7 @@ public final class Publications {
     private Publications() {}
 
     /// Copies the channel and the message.
-    public static Publication of(Slice channel, Slice message, boolean sharded) {
+    public static Publication copyOf(Slice channel, Slice message, boolean sharded) {
         return wrap(channel.toBytes(), message.toBytes(Channels.MESSAGE_BYTES_MAX), sharded);
     }
 

@@ -9,7 +9,7 @@ import java.util.IdentityHashMap;
 /// Charges the messages in all [Outbox]es. A message that waits for many receivers is on the heap only once. Safe for
 /// any thread.
 final class QueuedPublications {
-    static final QueuedPublications PROCESS = new QueuedPublications(HeapBudget.CLIENTS.bytesMax() / 3);
+    static final QueuedPublications PROCESS_WIDE = new QueuedPublications(HeapBudget.CLIENTS.bytesMax() / 3);
 
     /// The heap of a message besides its bytes.
     private static final int MESSAGE_OVERHEAD_BYTES = 160;

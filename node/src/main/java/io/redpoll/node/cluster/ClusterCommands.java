@@ -29,18 +29,18 @@ import java.util.function.LongSupplier;
 
 /// The CLUSTER commands that read. Those that change the cluster are in [TopologyCommands].
 public final class ClusterCommands implements Family {
-    private static final int KEY_COUNT_DB = 0;
+    private static final int DEFAULT_DATABASE = 0;
 
     private final ServingState state;
-    private final NodeEntry self;
+    private final NodeEntry ownNode;
     private final Keyspace keyspace;
     private final LongSupplier replicationOffset;
 
-    /// @param self this node, as it announces itself
+    /// @param ownNode this node, as it announces itself
     /// @param replicationOffset this node's replication offset
-    public ClusterCommands(ServingState state, NodeEntry self, Keyspace keyspace, LongSupplier replicationOffset) {
+    public ClusterCommands(ServingState state, NodeEntry ownNode, Keyspace keyspace, LongSupplier replicationOffset) {
         this.state = state;
-        this.self = self;
+        this.ownNode = ownNode;
         this.keyspace = keyspace;
         this.replicationOffset = replicationOffset;
     }
@@ -90,7 +90,7 @@ public final class ClusterCommands implements Family {
                 call,
                 text -> ClusterText.writeNodeLines(
                         requireSlotMap(),
-                        self,
+                        ownNode,
                         call.session(),
                         piece -> text.rawBytes(piece.getBytes(StandardCharsets.UTF_8))));
     }
@@ -136,7 +136,7 @@ public final class ClusterCommands implements Family {
     /// Replies with the number of keys.
     void countkeysinslot(Call call) {
         requireSlotMap();
-        call.reply().integer(keyspace.keyCount(KEY_COUNT_DB, parseSlotArgument(call, 2)));
+        call.reply().integer(keyspace.keyCount(DEFAULT_DATABASE, parseSlotArgument(call, 2)));
     }
 
     final Command clusterGetkeysinslot = runs("cluster|getkeysinslot slot:integer count:integer", STALE)
@@ -155,7 +155,7 @@ public final class ClusterCommands implements Family {
         }
         int max = (int) Math.min(requested, Integer.MAX_VALUE);
         int mark = call.reply().size();
-        call.expectWork(Math.min(max, keyspace.keyCount(KEY_COUNT_DB, slot)));
+        call.expectWork(Math.min(max, keyspace.keyCount(DEFAULT_DATABASE, slot)));
         call.control().runWithSlotLocked(call, slot, () -> {
             int shown = call.keys()
                     .visitKeysInSlot(slot, max, (key, type) -> call.reply().bulk(key));
@@ -298,7 +298,7 @@ public final class ClusterCommands implements Family {
     private void writeShardNode(Call call, NodeEntry entry, boolean isMaster) {
         var reply = call.reply();
         var node = SlotMap.entryShownTo(call.session(), entry);
-        boolean isSelf = node.getId().equals(self.getId());
+        boolean isSelf = node.getId().equals(ownNode.getId());
         reply.map(7
                 + (node.getTlsPort() == 0 ? 0 : 1)
                 + (node.getHostname().isEmpty() ? 0 : 1)
@@ -327,7 +327,7 @@ public final class ClusterCommands implements Family {
         if (node.getFailing()) {
             reply.bulk("fail");
         } else {
-            reply.bulk(isSelf && state.is(ServingState.LOADING) ? "loading" : "online");
+            reply.bulk(isSelf && state.hasRestriction(ServingState.LOADING) ? "loading" : "online");
         }
         if (!node.getAvailabilityZone().isEmpty()) {
             reply.bulk("availability-zone");

@@ -41,7 +41,7 @@ final class ClusterDissolution {
     private static final int REPLY_BYTES_MAX = 1 << 10;
 
     /// The same on all nodes, so that two clusters do not dissolve each other.
-    private static final Comparator<ClusterMap> SMALLER_FIRST = Comparator.<ClusterMap>comparingInt(
+    private static final Comparator<ClusterMap> SMALLER_CLUSTER_FIRST = Comparator.<ClusterMap>comparingInt(
                     map -> assignedSlots(map).cardinality())
             .thenComparingInt(ClusterMap::getNodesCount)
             .thenComparing(map -> nodesById(map).getFirst().getId());
@@ -49,11 +49,11 @@ final class ClusterDissolution {
     private ClusterDissolution() {}
 
     /// Chooses which of two clusters to dissolve; empty if they cannot become one.
-    static Optional<ClusterMap> chooseCluster(ClusterMap one, ClusterMap other) {
+    static Optional<ClusterMap> chooseClusterToDissolve(ClusterMap one, ClusterMap other) {
         if (assignedSlots(one).intersects(assignedSlots(other))) {
             return Optional.empty();
         }
-        return Stream.of(one, other).filter(ClusterDissolution::canDissolve).min(SMALLER_FIRST);
+        return Stream.of(one, other).filter(ClusterDissolution::canDissolve).min(SMALLER_CLUSTER_FIRST);
     }
 
     /// Whether the drafts of the nodes can hold everything that was configured in this cluster.
@@ -81,7 +81,7 @@ final class ClusterDissolution {
     /// Returns when all nodes have left the cluster.
     ///
     /// @throws StatusException if a node refuses or does not answer
-    static void run(ClusterMap map, PeerChannels peers) throws StatusException, InterruptedException {
+    static void dissolve(ClusterMap map, PeerChannels peers) throws StatusException, InterruptedException {
         var request = DissolveRequest.newBuilder().setMapChecksum(MapChanges.checksum(map));
         var channels = new ArrayList<ManagedChannel>();
         var calls = new ArrayList<BlockingClientCall<DissolveRequest, DissolveReply>>();
@@ -92,10 +92,11 @@ final class ClusterDissolution {
                         .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .withMaxInboundMessageSize(REPLY_BYTES_MAX)
                         .dissolve());
-                runStep(List.of(calls.getLast()), request.setStep(Step.LOCK).build());
+                runStepOnAllNodes(
+                        List.of(calls.getLast()), request.setStep(Step.LOCK).build());
             }
-            runStep(calls, request.setStep(Step.STOP_SENTINEL).build());
-            runStep(calls, request.setStep(Step.LEAVE).build());
+            runStepOnAllNodes(calls, request.setStep(Step.STOP_SENTINEL).build());
+            runStepOnAllNodes(calls, request.setStep(Step.LEAVE).build());
         } finally {
             channels.forEach(ManagedChannel::shutdownNow);
             for (var call : calls) {
@@ -115,7 +116,8 @@ final class ClusterDissolution {
         }
     }
 
-    private static void runStep(List<BlockingClientCall<DissolveRequest, DissolveReply>> calls, DissolveRequest request)
+    private static void runStepOnAllNodes(
+            List<BlockingClientCall<DissolveRequest, DissolveReply>> calls, DissolveRequest request)
             throws StatusException, InterruptedException {
         for (var call : calls) {
             call.write(request);

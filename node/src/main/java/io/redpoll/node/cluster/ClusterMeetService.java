@@ -72,7 +72,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private static final int SHARD_ID_BYTES = 20;
 
     /// How many connections this node opens at a time because peers ask it to join.
-    private static final int INVITATIONS_MAX = 4;
+    private static final int CONCURRENT_INVITATIONS_MAX = 4;
 
     /// How many calls may wait for a sentinel. It may never start, and the threads for calls of peers are limited.
     private static final int WAITING_CALLS_MAX = 32;
@@ -81,24 +81,24 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private static final int CONCURRENT_MEETS_MAX = 48;
 
     /// A MEET dissolves no further cluster while it has more nodes left to meet.
-    private static final int REMAINING_NODES_MAX = 2 * ClusterDissolution.NODES_MAX;
+    private static final int NODES_LEFT_TO_MEET_MAX = 2 * ClusterDissolution.NODES_MAX;
 
     private final Semaphore meetPermits = new Semaphore(CONCURRENT_MEETS_MAX, true);
-    private final Semaphore invitationPermits = new Semaphore(INVITATIONS_MAX);
+    private final Semaphore invitationPermits = new Semaphore(CONCURRENT_INVITATIONS_MAX);
     private final Semaphore waitingCallPermits = new Semaphore(WAITING_CALLS_MAX, true);
 
     private final MembershipLock membershipLock = new MembershipLock();
 
     /// Held while slots are taken from their owners, which needs a set of slots for each owner.
-    private final ReentrantLock unassignLock = new ReentrantLock();
+    private final ReentrantLock slotUnassignmentLock = new ReentrantLock();
 
     /// One at a time, because each keeps a map and a connection to each of its nodes.
-    private final Semaphore dissolutionPermit = new Semaphore(1);
+    private final Semaphore clusterTeardownPermit = new Semaphore(1);
 
     private final ServingState state;
     private final ControlLink controlLink;
     private final SentinelHosting sentinelHosting;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final ReturningSlotGuard returningSlotGuard;
     private final OwnShard ownShard;
 
@@ -111,13 +111,13 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             ServingState state,
             ControlLink controlLink,
             SentinelHosting sentinelHosting,
-            PeerChannels peers,
+            PeerChannels peerChannels,
             ReturningSlotGuard returningSlotGuard,
             OwnShard ownShard) {
         this.state = state;
         this.controlLink = controlLink;
         this.sentinelHosting = sentinelHosting;
-        this.peers = peers;
+        this.peerChannels = peerChannels;
         this.returningSlotGuard = returningSlotGuard;
         this.ownShard = ownShard;
         controlLink.addMapListener(sentinelHosting::onMapChanged);
@@ -130,9 +130,9 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     public void start() throws IOException {
         controlLink.start();
         if (controlLink.isInCluster()) {
-            sentinelHosting.resumeSentinel(state.slotMap().clusterMap());
+            sentinelHosting.restartSentinel(state.slotMap().clusterMap());
         } else {
-            sentinelHosting.resumeIfNeeded(controlLink.savedMap());
+            sentinelHosting.restartIfNeededForQuorum(controlLink.savedMap());
         }
     }
 
@@ -164,7 +164,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @param deadline for retries and dissolutions
     private @Nullable String connectAndMeet(HostAndPort other, Set<HostAndPort> nodesToMeet, Deadline deadline)
             throws InterruptedException {
-        var channel = peers.builderFor(other.host(), other.port()).build();
+        var channel = peerChannels.builderFor(other.host(), other.port()).build();
         try {
             while (true) {
                 try {
@@ -210,10 +210,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// @return null on success, otherwise the reason of the failure
     private @Nullable String dissolveEitherCluster(ManagedChannel channel, Set<HostAndPort> nodesToMeet)
             throws InterruptedException {
-        if (nodesToMeet.size() > REMAINING_NODES_MAX) {
+        if (nodesToMeet.size() > NODES_LEFT_TO_MEET_MAX) {
             return "too many nodes are left from earlier merges";
         }
-        if (!dissolutionPermit.tryAcquire()) {
+        if (!clusterTeardownPermit.tryAcquire()) {
             throw MembershipLock.retryableError("this node is merging with another cluster");
         }
         try {
@@ -221,8 +221,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             if (chosen == null) {
                 return "their slots overlap, or both are in use";
             }
-            ClusterDissolution.run(chosen, peers);
-            chosen.getNodesList().stream().flatMap(SentinelAddresses::of).forEach(nodesToMeet::add);
+            ClusterDissolution.dissolve(chosen, peerChannels);
+            chosen.getNodesList().stream()
+                    .flatMap(SentinelAddresses::ofEmbeddedSentinel)
+                    .forEach(nodesToMeet::add);
             return null;
         } catch (IllegalArgumentException invalid) {
             return "its map is invalid";
@@ -232,7 +234,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
             return PeerErrors.describe(failed);
         } finally {
-            dissolutionPermit.release();
+            clusterTeardownPermit.release();
         }
     }
 
@@ -244,13 +246,14 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         if (isRelated || !isInCluster(other) || own.version() == 0 || own.node(own.ownNodeId()) == null) {
             throw MembershipLock.retryableError("one of the two nodes has an outdated cluster map");
         }
-        return ClusterDissolution.chooseCluster(own.clusterMap(), theirs).orElse(null);
+        return ClusterDissolution.chooseClusterToDissolve(own.clusterMap(), theirs)
+                .orElse(null);
     }
 
     @Override
     public StreamObserver<DissolveRequest> dissolve(StreamObserver<DissolveReply> replies) {
         var call = new DissolveCall(controlLink, sentinelHosting, membershipLock, ownShard, replies);
-        ((ServerCallStreamObserver<DissolveReply>) replies).setOnCloseHandler(call::end);
+        ((ServerCallStreamObserver<DissolveReply>) replies).setOnCloseHandler(call::unlockAndRestartSentinel);
         return call;
     }
 
@@ -272,7 +275,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     private @Nullable String inviteToOwnCluster(ManagedChannel channel) {
-        var self = controlLink.self();
+        var self = controlLink.ownNode();
         var reply = JoiningGrpc.newBlockingStub(channel)
                 .withDeadlineAfter(JOIN_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join(JoinRequest.newBuilder()
@@ -348,7 +351,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     /// This node with the slots that it was given.
     private AddNode ownAddNodeRequest() {
         var node = AddNode.newBuilder()
-                .setNode(controlLink.self())
+                .setNode(controlLink.ownNode())
                 .setFormerShardId(ownShard.id().get());
         var draft = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
         if (draft != null) {
@@ -360,9 +363,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     @Override
     public void join(JoinRequest request, StreamObserver<JoinReply> replies) {
         try {
-            var other = checkedAddress(request.getHost(), request.getPort());
-            var reason =
-                    isEnoughToJoin(request.getMap()) ? joinWithMap(request.getMap(), other) : acceptInvitation(other);
+            var other = requireValidAddress(request.getHost(), request.getPort());
+            var reason = hasOwnNodeAndSentinel(request.getMap())
+                    ? joinWithMap(request.getMap(), other)
+                    : acceptInvitation(other);
             replies.onNext(JoinReply.newBuilder()
                     .setReason(reason == null ? "" : reason)
                     .build());
@@ -372,7 +376,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         }
     }
 
-    private static HostAndPort checkedAddress(String host, int port) throws IOException {
+    private static HostAndPort requireValidAddress(String host, int port) throws IOException {
         if (!HostAndPort.isValid(host, port)) {
             throw new IOException("the request has an invalid address");
         }
@@ -391,10 +395,11 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     /// Whether a map has all that this node needs to join: the node itself, and a sentinel.
-    private boolean isEnoughToJoin(ClusterMap map) {
+    private boolean hasOwnNodeAndSentinel(ClusterMap map) {
         return map.getSentinelsCount() > 0
                 && map.getNodesList().stream()
-                        .anyMatch(node -> node.getId().equals(controlLink.self().getId()));
+                        .anyMatch(node ->
+                                node.getId().equals(controlLink.ownNode().getId()));
     }
 
     private @Nullable String joinWithMap(ClusterMap map, HostAndPort other) {
@@ -424,7 +429,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
             try {
                 var begun = createClusterIfNeeded();
-                return begun.getAccepted() ? propose(request.getNode()) : begun;
+                return begun.getAccepted() ? proposeAddNode(request.getNode()) : begun;
             } finally {
                 membershipLock.unlock();
             }
@@ -448,7 +453,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
             var others = new ArrayList<HostAndPort>();
             for (var other : request.getOthersList()) {
-                others.add(checkedAddress(other.getHost(), other.getPort()));
+                others.add(requireValidAddress(other.getHost(), other.getPort()));
             }
             controlLink.setOwnHostIfUnknown(request.getAskedHost());
             sentinelHosting.startSentinel(others);
@@ -481,8 +486,8 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
 
     /// The address of the sentinel in this node, which is that of the node.
     private BeginReply ownSentinelAddressReply() throws IOException {
-        var self = controlLink.self();
-        var address = checkedAddress(self.getHost(), self.getPeerPort());
+        var self = controlLink.ownNode();
+        var address = requireValidAddress(self.getHost(), self.getPeerPort());
         return BeginReply.newBuilder()
                 .setHost(address.host())
                 .setPort(address.port())
@@ -499,10 +504,10 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             return ProposalReply.newBuilder().setAccepted(true).build();
         }
         sentinelHosting.startFirstSentinelIfNeeded();
-        return propose(ownAddNodeRequest());
+        return proposeAddNode(ownAddNodeRequest());
     }
 
-    private ProposalReply propose(AddNode node) {
+    private ProposalReply proposeAddNode(AddNode node) {
         return controlLink.proposeAndWait(Proposal.newBuilder().setMeet(node).build());
     }
 
@@ -538,22 +543,22 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         }
         awaitNewestMap();
         if (isRemoval) {
-            unassignLock.lockInterruptibly();
+            slotUnassignmentLock.lockInterruptibly();
             try {
                 return unassignSlots(SlotRanges.of(slots));
             } finally {
-                unassignLock.unlock();
+                slotUnassignmentLock.unlock();
             }
         }
         var requested = SlotRanges.of(slots);
         for (int slot = requested.nextSetBit(0); slot >= 0; slot = requested.nextSetBit(slot + 1)) {
-            var failure =
-                    returningSlotGuard.deleteOldCopies(slot, state.slotMap().ownNodeId());
+            var failure = returningSlotGuard.deleteStaleKeysOnMaster(
+                    slot, state.slotMap().ownNodeId());
             if (failure != null) {
                 return failure;
             }
         }
-        return propose(state.slotMap().ownNodeId(), slots, false);
+        return proposeSlotChange(state.slotMap().ownNodeId(), slots, false);
     }
 
     /// Proposes to assign no slots. Unlike a real assignment, that is safe to repeat while the sentinels elect their
@@ -578,14 +583,14 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             if (owner == null) {
                 return "Slot " + slot + " is already unassigned";
             }
-            if (slots.isMaster() && (slots.belongsToOwnShard(slot) || returningSlotGuard.hasCurrentKeys(slot))) {
+            if (slots.isMaster() && (slots.belongsToOwnShard(slot) || returningSlotGuard.hasLiveKeys(slot))) {
                 byMaster.computeIfAbsent(owner.getMaster(), master -> new BitSet())
                         .set(slot);
             }
         }
         for (var entry : byMaster.entrySet()) {
             var ranges = SlotRanges.fromBitSet(entry.getValue());
-            var refusal = propose(entry.getKey(), ranges, true);
+            var refusal = proposeSlotChange(entry.getKey(), ranges, true);
             if (refusal != null) {
                 return refusal;
             }
@@ -597,7 +602,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
         return null;
     }
 
-    private @Nullable String propose(String masterId, List<SlotRange> slots, boolean isRemoval)
+    private @Nullable String proposeSlotChange(String masterId, List<SlotRange> slots, boolean isRemoval)
             throws InterruptedException, ExecutionException {
         var reply = controlLink
                 .propose(Proposal.newBuilder()
@@ -622,7 +627,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
             }
         }
         controlLink.applyDraftMap(createDraftMap(
-                controlLink.self(), former == null ? newShardId() : former.getId(), SlotRanges.fromBitSet(own)));
+                controlLink.ownNode(), former == null ? newShardId() : former.getId(), SlotRanges.fromBitSet(own)));
         return null;
     }
 
@@ -644,7 +649,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     }
 
     /// Hands the Raft leadership over if the sentinel in this node has it. Call it before the node closes its port.
-    public void resignSentinel() {
+    public void transferSentinelLeadership() {
         sentinelHosting.transferLeadership();
     }
 

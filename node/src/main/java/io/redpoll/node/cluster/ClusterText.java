@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The texts of CLUSTER NODES and CLUSTER INFO, in the formats that Redis's tools parse.
 public final class ClusterText {
-    private static final String NO_MASTER = "-";
+    private static final String NO_MASTER_PLACEHOLDER = "-";
 
     private ClusterText() {}
 
@@ -20,7 +20,7 @@ public final class ClusterText {
     ///
     /// @param output gets the text in short pieces, because the moving slots can make one line a megabyte long
     static void writeNodeLines(SlotMap slots, NodeEntry self, Session session, Consumer<String> output) {
-        for (var node : isMissingFromMap(slots) ? List.of(self) : slots.nodes()) {
+        for (var node : isOwnNodeMissingFromMap(slots) ? List.of(self) : slots.nodes()) {
             output.accept(lineWithoutSlots(node, slots, session));
             var shard = slots.shardOfNode(node.getId());
             if (shard != null && isMaster(node, shard)) {
@@ -28,14 +28,14 @@ public final class ClusterText {
                         .forEach(range -> output.accept(" " + range.getFirst()
                                 + (range.getLast() == range.getFirst() ? "" : "-" + range.getLast())));
                 if (node.getId().equals(slots.ownNodeId())) {
-                    writeMoves(shard, slots, output);
+                    writeMovingSlots(shard, slots, output);
                 }
             }
             output.accept("\n");
         }
     }
 
-    private static boolean isMissingFromMap(SlotMap slots) {
+    private static boolean isOwnNodeMissingFromMap(SlotMap slots) {
         return slots.node(slots.ownNodeId()) == null;
     }
 
@@ -66,7 +66,7 @@ public final class ClusterText {
         line.append(' ')
                 .append(flags)
                 .append(' ')
-                .append(isMaster || shard == null ? NO_MASTER : shard.getMaster())
+                .append(isMaster || shard == null ? NO_MASTER_PLACEHOLDER : shard.getMaster())
                 .append(" 0 0 ")
                 .append(shard == null ? 0 : shard.getEpoch())
                 .append(node.getFailing() ? " disconnected" : " connected");
@@ -75,7 +75,7 @@ public final class ClusterText {
 
     /// Writes the slots that are moving, as Redis does for a node's own line only: `[7629->-target]` and
     /// `[7629-<-source]`, with the ids of the masters.
-    private static void writeMoves(ShardEntry own, SlotMap slots, Consumer<String> output) {
+    private static void writeMovingSlots(ShardEntry own, SlotMap slots, Consumer<String> output) {
         for (var move : slots.clusterMap().getMovesList()) {
             boolean isLeaving = move.getSource().equals(own.getId());
             var other = slots.shard(isLeaving ? move.getTarget() : move.getSource());
@@ -110,7 +110,7 @@ public final class ClusterText {
     /// The text of CLUSTER INFO.
     public static String formatInfo(ServingState state) {
         var map = state.slotMap();
-        var slots = isMissingFromMap(map) ? SlotMap.empty(map.ownNodeId()) : map;
+        var slots = isOwnNodeMissingFromMap(map) ? SlotMap.empty(map.ownNodeId()) : map;
         int failing = countFailingSlots(slots);
         long epoch =
                 slots.shards().stream().mapToLong(ShardEntry::getEpoch).max().orElse(0);
@@ -121,7 +121,7 @@ public final class ClusterText {
         boolean isOk = state.clusterDownConfig().coverage() == ClusterDownConfig.Coverage.NO
                 ? slots.assignedSlotCount() > failing
                 : areAllSlotsCovered(slots);
-        return "cluster_state:" + (isOk && !state.is(ServingState.LEASE_EXPIRED) ? "ok" : "fail") + "\r\n"
+        return "cluster_state:" + (isOk && !state.hasRestriction(ServingState.LEASE_EXPIRED) ? "ok" : "fail") + "\r\n"
                 + "cluster_slots_assigned:" + slots.assignedSlotCount() + "\r\n"
                 + "cluster_slots_ok:" + (slots.assignedSlotCount() - failing) + "\r\n"
                 + "cluster_slots_pfail:0\r\n"

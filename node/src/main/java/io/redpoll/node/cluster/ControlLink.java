@@ -50,13 +50,13 @@ public final class ControlLink implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(ControlLink.class.getName());
     private static final long HAND_OVER_RETRY_MS = 200;
     private static final long REPLY_TIMEOUT_SECONDS = 10;
-    private static final long APPLY_TIMEOUT_SECONDS = 2;
+    private static final long APPLY_MAP_TIMEOUT_SECONDS = 2;
 
     /// Long, because a node that does not use the map of its new cluster yet could enter a second one.
     private static final long JOIN_TIMEOUT_SECONDS = 30;
 
     private static final int REASON_LENGTH_MAX = 2 << 10;
-    private static final long REPLACEMENT_TIMEOUT_SECONDS = 30;
+    private static final long REPLACE_SENTINEL_TIMEOUT_SECONDS = 30;
     private static final long PROPOSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
     private static final long PROPOSE_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -66,35 +66,35 @@ public final class ControlLink implements AutoCloseable {
     private final MapFile mapFile;
     private final SentinelHostNames sentinelHostNames;
     private final ScheduledExecutorService executor;
-    private final PendingMap nextMap;
-    private final PendingMap joinedMap;
+    private final PendingMap pendingMapUpdate;
+    private final PendingMap pendingMapAfterJoin;
     private final List<Consumer<SlotMap>> mapListeners = new CopyOnWriteArrayList<>();
     private final AtomicBoolean isAnnouncementQueued = new AtomicBoolean();
 
     /// How this node announces itself. The host is empty until another process has told this node its address.
-    private volatile NodeEntry self;
+    private volatile NodeEntry ownNode;
 
     /// The sentinel inside this node, if there is one.
     private volatile @Nullable HostAndPort embeddedSentinelAddress;
 
     private volatile boolean isClosed;
     private volatile Predicate<ClusterUsers> canLoadUsers = _ -> true;
-    private ClusterUsers lastLoadableUsers = ClusterUsers.getDefaultInstance();
-    private String lastMapRejection = "";
+    private ClusterUsers lastValidUsers = ClusterUsers.getDefaultInstance();
+    private String lastMapRejectionReason = "";
 
-    /// @param self this node, as it announces itself
+    /// @param ownNode this node, as it announces itself
     /// @param sentinels the addresses from `cluster-sentinels`
     /// @param directory where the last map is kept
     /// @param executor a single thread
     public ControlLink(
             ServingState state,
-            NodeEntry self,
+            NodeEntry ownNode,
             List<HostAndPort> sentinels,
             PeerChannels peers,
             Path directory,
             ScheduledExecutorService executor) {
         this.state = state;
-        this.self = self;
+        this.ownNode = ownNode;
         this.configuredSentinels = List.copyOf(sentinels);
         this.streams = new SentinelStreams(
                 new StreamOwner(),
@@ -104,8 +104,8 @@ public final class ControlLink implements AutoCloseable {
         this.mapFile = new MapFile(directory);
         this.sentinelHostNames = new SentinelHostNames(directory);
         this.executor = executor;
-        this.nextMap = new PendingMap(this::applyMap, executor);
-        this.joinedMap = new PendingMap(this::applyJoinedMap, executor);
+        this.pendingMapUpdate = new PendingMap(this::applyMap, executor);
+        this.pendingMapAfterJoin = new PendingMap(this::applyMapAfterJoin, executor);
     }
 
     /// Adds a listener to new maps.
@@ -132,11 +132,11 @@ public final class ControlLink implements AutoCloseable {
     public void start() throws IOException {
         var savedMap = mapFile.read();
         sentinelHostNames.loadSavedNames();
-        var slots = new SlotMap(savedMap, self.getId());
-        if (slots.node(self.getId()) != null) {
+        var slots = new SlotMap(savedMap, ownNode.getId());
+        if (slots.node(ownNode.getId()) != null) {
             state.setSlotMap(slots);
         }
-        if (self.getHost().isEmpty()) {
+        if (ownNode.getHost().isEmpty()) {
             discoverOwnHost(savedMap);
         }
         executor.execute(() -> {
@@ -151,7 +151,9 @@ public final class ControlLink implements AutoCloseable {
         long beganNs = System.nanoTime();
         for (var node : savedMap.getNodesList()) {
             boolean isInTime = System.nanoTime() - beganNs < HostLookups.STARTUP_LOOKUPS_NS_MAX;
-            if (isInTime && !node.getId().equals(self.getId()) && HostAndPort.isValid(node.getHost(), node.getPort())) {
+            if (isInTime
+                    && !node.getId().equals(ownNode.getId())
+                    && HostAndPort.isValid(node.getHost(), node.getPort())) {
                 try {
                     setOwnHostIfUnknown(
                             NodeAnnouncement.localAddressTowards(new HostAndPort(node.getHost(), node.getPort())));
@@ -161,7 +163,7 @@ public final class ControlLink implements AutoCloseable {
                 }
             }
         }
-        var former = state.slotMap().node(self.getId());
+        var former = state.slotMap().node(ownNode.getId());
         if (former != null) {
             setOwnHostIfUnknown(former.getHost());
         }
@@ -169,14 +171,14 @@ public final class ControlLink implements AutoCloseable {
 
     /// Sets the host at which other nodes reach this node. Changes nothing if the configuration sets it.
     synchronized void setOwnHostIfUnknown(String host) {
-        if (self.getHost().isEmpty() && HostAndPort.isValid(host, 0)) {
-            self = self.toBuilder().setHost(host).build();
+        if (ownNode.getHost().isEmpty() && HostAndPort.isValid(host, 0)) {
+            ownNode = ownNode.toBuilder().setHost(host).build();
         }
     }
 
     /// Tells the sentinels what has changed about this node.
     public synchronized void updateAnnouncement(UnaryOperator<NodeEntry> change) {
-        self = change.apply(self);
+        ownNode = change.apply(ownNode);
         if (!isAnnouncementQueued.getAndSet(true)) {
             executor.execute(() -> {
                 isAnnouncementQueued.set(false);
@@ -229,7 +231,7 @@ public final class ControlLink implements AutoCloseable {
     /// Whether this node is in a cluster: its map has this node, and is not a draft.
     public boolean isInCluster() {
         var slots = state.slotMap();
-        return slots.version() > 0 && slots.node(self.getId()) != null;
+        return slots.version() > 0 && slots.node(ownNode.getId()) != null;
     }
 
     private void applyMap(ClusterMap map) {
@@ -246,10 +248,10 @@ public final class ControlLink implements AutoCloseable {
                     "Cannot save cluster map version " + map.getVersion() + ". It is used until a restart",
                     e);
         }
-        var former = state.slotMap().node(self.getId());
+        var former = state.slotMap().node(ownNode.getId());
         installMap(map);
         LOG.log(Level.FINE, "Using cluster map version {0}", map.getVersion());
-        var own = state.slotMap().node(self.getId());
+        var own = state.slotMap().node(ownNode.getId());
         if (own != null) {
             setOwnHostIfUnknown(own.getHost());
             if (former != null && !own.equals(former) && isOwnEntryOutdated(own)) {
@@ -261,10 +263,10 @@ public final class ControlLink implements AutoCloseable {
 
     private boolean isUsable(ClusterMap map) {
         var refusal = reasonToRejectMap(map);
-        if (!refusal.isEmpty() && !refusal.equals(lastMapRejection)) {
+        if (!refusal.isEmpty() && !refusal.equals(lastMapRejectionReason)) {
             LOG.warning("Cannot use cluster map version " + map.getVersion() + ": " + refusal);
         }
-        lastMapRejection = refusal;
+        lastMapRejectionReason = refusal;
         return refusal.isEmpty();
     }
 
@@ -284,8 +286,8 @@ public final class ControlLink implements AutoCloseable {
 
     /// If the new users cannot be loaded, the file keeps the former ones, as the running node does.
     private void saveMap(ClusterMap map) throws IOException {
-        if (map.getUsers().equals(lastLoadableUsers) || canLoadUsers.test(map.getUsers())) {
-            lastLoadableUsers = map.getUsers();
+        if (map.getUsers().equals(lastValidUsers) || canLoadUsers.test(map.getUsers())) {
+            lastValidUsers = map.getUsers();
             mapFile.write(map);
         } else {
             mapFile.write(map.toBuilder().setUsers(mapFile.read().getUsers()).build());
@@ -295,14 +297,14 @@ public final class ControlLink implements AutoCloseable {
     /// Whether the map has another entry for this process than it announces. Of two sentinels, the slower one may
     /// commit an announcement after the next one. An entry with another address may be that of a copy of this node.
     private boolean isOwnEntryOutdated(NodeEntry own) {
-        var announced = self;
+        var announced = ownNode;
         return own.getHost().equals(announced.getHost())
                 && own.getPort() == announced.getPort()
                 && !own.toBuilder().setFailing(false).build().equals(announced);
     }
 
     private void installMap(ClusterMap map) {
-        var slots = new SlotMap(map, self.getId());
+        var slots = new SlotMap(map, ownNode.getId());
         state.setSlotMap(slots);
         sentinelHostNames.lookUpNewAddresses(map);
         mapListeners.forEach(listener -> listener.accept(slots));
@@ -335,16 +337,16 @@ public final class ControlLink implements AutoCloseable {
 
     /// Uses a map that did not come over this link. Returns when all listeners have been called.
     public void applyMapAndWait(ClusterMap map) {
-        offerAndWait(nextMap, map, APPLY_TIMEOUT_SECONDS);
+        submitMapAndWait(pendingMapUpdate, map, APPLY_MAP_TIMEOUT_SECONDS);
     }
 
     /// Uses the map of a cluster that this node has just joined. The map and the sentinels of a previous cluster are
     /// forgotten, even if that map has a higher version.
     void joinCluster(ClusterMap map) {
-        offerAndWait(joinedMap, map, JOIN_TIMEOUT_SECONDS);
+        submitMapAndWait(pendingMapAfterJoin, map, JOIN_TIMEOUT_SECONDS);
     }
 
-    private void applyJoinedMap(ClusterMap map) {
+    private void applyMapAfterJoin(ClusterMap map) {
         var own = state.slotMap();
         if (!isInCluster()
                 && (isOfAnotherCluster(map)
@@ -357,7 +359,7 @@ public final class ControlLink implements AutoCloseable {
 
     /// Whether the cluster of this map depends on the sentinel inside this node.
     boolean needsOwnSentinel(ClusterMap map) {
-        return map.getNodesCount() > 0 && SentinelHosting.isListedAsSentinel(map, self);
+        return map.getNodesCount() > 0 && SentinelHosting.isListedAsSentinel(map, ownNode);
     }
 
     /// Whether the given map and this node's map both have nodes, but none in common.
@@ -369,7 +371,7 @@ public final class ControlLink implements AutoCloseable {
                 && map.getNodesList().stream().allMatch(node -> slots.node(node.getId()) == null);
     }
 
-    private void offerAndWait(PendingMap pending, ClusterMap map, long timeoutSeconds) {
+    private void submitMapAndWait(PendingMap pending, ClusterMap map, long timeoutSeconds) {
         long version = map.getVersion(); // so that a waiting thread does not keep the map
         try {
             pending.offer(map).get(timeoutSeconds, TimeUnit.SECONDS);
@@ -410,7 +412,7 @@ public final class ControlLink implements AutoCloseable {
         mapListeners.add(listener);
         try {
             listener.accept(state.slotMap());
-            replaced.get(REPLACEMENT_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            replaced.get(REPLACE_SENTINEL_TIMEOUT_SECONDS, TimeUnit.SECONDS);
             return null;
         } catch (TimeoutException | ExecutionException noSuccessor) {
             return "The node has left the cluster, but still runs one of its sentinels. Do not stop it until its log"
@@ -428,17 +430,17 @@ public final class ControlLink implements AutoCloseable {
                 answer,
                 stub -> stub.withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .propose(proposal, new Answer<>(answer)));
-        return answer.thenCompose(this::applyMapOf);
+        return answer.thenCompose(this::applyMapFromReply);
     }
 
     /// Uses the map of a reply. The result has this node's map instead, because many replies may wait at once.
-    CompletableFuture<ProposalReply> applyMapOf(ProposalReply reply) {
+    CompletableFuture<ProposalReply> applyMapFromReply(ProposalReply reply) {
         var reason = reply.getReason();
         var outcome = ProposalReply.newBuilder()
                 .setAccepted(reply.getAccepted())
                 .setReason(reason.substring(0, Math.min(reason.length(), REASON_LENGTH_MAX)));
         boolean hasMap = reply.hasMap();
-        var taken = nextMap.offer(reply.getMap());
+        var taken = pendingMapUpdate.offer(reply.getMap());
         return taken.thenApplyAsync(_ -> (hasMap ? outcome.setMap(slotMap().clusterMap()) : outcome).build(), executor);
     }
 
@@ -465,15 +467,15 @@ public final class ControlLink implements AutoCloseable {
 
     /// Which sentinel has refused the login or the certificate of this node, and why; empty if a sentinel has sent the
     /// map since then.
-    public String connectionRefusal() {
-        return streams.connectionRefusal();
+    public String authFailureReason() {
+        return streams.authFailureReason();
     }
 
     /// Asks the sentinels to hand a shard over to another master. If a sentinel cannot be reached, tries the next
     /// one.
     ///
     /// @param request must name the new master, so that it takes effect only once even if two sentinels receive it
-    public CompletableFuture<HandOverReply> handOver(HandOverRequest request) {
+    public CompletableFuture<HandOverReply> handOverShard(HandOverRequest request) {
         var answer = new CompletableFuture<HandOverReply>();
         askForHandOver(request, Deadline.after(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS), answer);
         return answer;
@@ -521,8 +523,8 @@ public final class ControlLink implements AutoCloseable {
     }
 
     /// This node, as it announces itself.
-    public NodeEntry self() {
-        return self;
+    public NodeEntry ownNode() {
+        return ownNode;
     }
 
     @Override
@@ -533,12 +535,12 @@ public final class ControlLink implements AutoCloseable {
 
     private final class StreamOwner implements SentinelStreams.Owner {
         @Override
-        public NodeEntry self() {
-            return self;
+        public NodeEntry ownNode() {
+            return ownNode;
         }
 
         @Override
-        public ClusterMap map() {
+        public ClusterMap newestMap() {
             return state.slotMap().clusterMap();
         }
 
@@ -564,7 +566,7 @@ public final class ControlLink implements AutoCloseable {
             all.removeAll(sentinelAddresses());
             var nodes = slots.nodes();
             if (slots.hasSentinelsInNodes() && !nodes.isEmpty()) {
-                SentinelAddresses.of(nodes.get(Math.floorMod(round, nodes.size())))
+                SentinelAddresses.ofEmbeddedSentinel(nodes.get(Math.floorMod(round, nodes.size())))
                         .forEach(all::add);
             }
             return all;

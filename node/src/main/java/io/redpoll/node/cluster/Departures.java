@@ -13,13 +13,13 @@ import org.jspecify.annotations.Nullable;
 /// The new owner of a slot may get the cluster map a moment later than this node. Until then it would redirect clients
 /// back here. So at first this node redirects with ASK instead of MOVED, because the new owner serves a client after
 /// ASK with either map. A slot that moved at once is redirected with MOVED, because some clients fail if ASK names a
-/// node that they do not know: see [ServingState#isAwaitingTransferredSlots()].
+/// node that they do not know: see [ServingState#isAwaitingMigratedSlots()].
 ///
 /// Tools send CLUSTER FORGET to every node, but here the first one already removes the node from the shared map. The
 /// other nodes remember the removed node so that they can reply with OK.
 final class Departures {
     /// Longer than the sentinels need to send a map to every node.
-    static final long MAP_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    static final long MAP_PROPAGATION_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// As in Redis, which bans a node for this long after CLUSTER FORGET.
     private static final long NODE_RETENTION_NS = TimeUnit.SECONDS.toNanos(60);
@@ -34,7 +34,7 @@ final class Departures {
     void recordDepartures(SlotMap before, SlotMap after) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
             if (before.stateOf(slot) == SlotState.MIGRATING && after.stateOf(slot) == SlotState.MOVED_AWAY) {
-                slotTimesOrCreate().set(slot, System.nanoTime() | 1);
+                ensureSlotDepartureTimes().set(slot, System.nanoTime() | 1);
             }
         }
         nodeLeftAtNs.values().removeIf(leftAtNs -> System.nanoTime() - leftAtNs > NODE_RETENTION_NS);
@@ -45,7 +45,7 @@ final class Departures {
                 .forEach(id -> nodeLeftAtNs.put(id, System.nanoTime()));
     }
 
-    private AtomicLongArray slotTimesOrCreate() {
+    private AtomicLongArray ensureSlotDepartureTimes() {
         var times = slotLeftAtNs;
         if (times == null) {
             times = new AtomicLongArray(HashSlot.COUNT);
@@ -56,7 +56,7 @@ final class Departures {
 
     boolean hasSlotRecentlyLeft(int slot) {
         var times = slotLeftAtNs;
-        return times != null && times.get(slot) != 0 && System.nanoTime() - times.get(slot) < MAP_DELAY_NS_MAX;
+        return times != null && times.get(slot) != 0 && System.nanoTime() - times.get(slot) < MAP_PROPAGATION_NS_MAX;
     }
 
     boolean hasNodeRecentlyLeft(String nodeId) {

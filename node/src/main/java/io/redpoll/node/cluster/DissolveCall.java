@@ -22,7 +22,7 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
     private final StreamObserver<DissolveReply> replies;
 
     private int nextStep;
-    private boolean isLocked;
+    private boolean holdsMembershipLock;
     private boolean isSentinelSuspended;
     private boolean hasEnded;
 
@@ -56,17 +56,17 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
             }
             replies.onNext(DissolveReply.getDefaultInstance());
         } catch (StatusRuntimeException refused) {
-            end();
+            unlockAndRestartSentinel();
             replies.onError(refused);
         } catch (IOException | InterruptedException e) {
-            end();
+            unlockAndRestartSentinel();
             replies.onError(refusalError("cannot leave its cluster: " + PeerErrors.describe(e)));
         }
     }
 
     private void lockMembership(int mapChecksum) throws InterruptedException {
         membershipLock.lock();
-        isLocked = true;
+        holdsMembershipLock = true;
         if (MapChanges.checksum(controlLink.slotMap().clusterMap()) != mapChecksum) {
             throw MembershipLock.retryableError("the nodes have different cluster maps");
         }
@@ -86,11 +86,11 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
     /// The draft has the same shard and slots, so a key that was written since the last check stays available.
     private void leaveCluster() throws IOException {
         var own = Objects.requireNonNull(
-                controlLink.slotMap().shardOfNode(controlLink.self().getId()));
+                controlLink.slotMap().shardOfNode(controlLink.ownNode().getId()));
         controlLink.applyDraftMap(
-                ClusterMeetService.createDraftMap(controlLink.self(), own.getId(), own.getSlotsList()));
+                ClusterMeetService.createDraftMap(controlLink.ownNode(), own.getId(), own.getSlotsList()));
         isSentinelSuspended = false;
-        sentinelHosting.deleteLogUnlessRunning();
+        sentinelHosting.deleteRaftLogUnlessRunning();
         LOG.info("This node has left its empty cluster, because CLUSTER MEET merges it into another one");
     }
 
@@ -109,33 +109,33 @@ final class DissolveCall implements StreamObserver<DissolveRequest> {
 
     private StatusRuntimeException refusalError(String reason) {
         return Status.FAILED_PRECONDITION
-                .withDescription("node " + controlLink.self().getId() + " " + reason)
+                .withDescription("node " + controlLink.ownNode().getId() + " " + reason)
                 .asRuntimeException();
     }
 
     @Override
     public void onError(Throwable cancelled) {
-        end();
+        unlockAndRestartSentinel();
     }
 
     @Override
     public void onCompleted() {
         if (!hasEnded) {
-            end();
+            unlockAndRestartSentinel();
             replies.onCompleted();
         }
     }
 
     /// Releases the lock, and restarts the sentinel unless this node has left. Safe to repeat.
-    void end() {
+    void unlockAndRestartSentinel() {
         if (hasEnded) {
             return;
         }
         hasEnded = true;
         if (isSentinelSuspended) {
-            sentinelHosting.resumeSentinel(controlLink.slotMap().clusterMap());
+            sentinelHosting.restartSentinel(controlLink.slotMap().clusterMap());
         }
-        if (isLocked) {
+        if (holdsMembershipLock) {
             membershipLock.unlock();
         }
     }

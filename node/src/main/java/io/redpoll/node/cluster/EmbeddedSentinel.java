@@ -46,7 +46,7 @@ public interface EmbeddedSentinel extends AutoCloseable {
             Supplier<List<HostAndPort>> otherSentinels,
             List<HostAndPort> replacedSentinels,
             PeerServer server,
-            PeerChannels peers,
+            PeerChannels peerChannels,
             TlsContext tls) {
         public Site {
             replacedSentinels = List.copyOf(replacedSentinels);
@@ -63,7 +63,7 @@ public interface EmbeddedSentinel extends AutoCloseable {
 
     /// Whether more sentinels must join before the group survives the loss of any one node. False if the cluster has
     /// sentinel processes, or too few nodes for such a group. The map lists a sentinel only once it votes.
-    static boolean isGroupForming(ClusterMap map) {
+    static boolean needsMoreSentinels(ClusterMap map) {
         return map.getNodesCount() >= FAULT_TOLERANT_GROUP_SIZE
                 && map.getSentinelsCount() > 0
                 && map.getSentinelsCount() < FAULT_TOLERANT_GROUP_SIZE
@@ -74,7 +74,7 @@ public interface EmbeddedSentinel extends AutoCloseable {
     void transferLeadership();
 
     /// Whether the group has accepted this sentinel since it started, and has removed it again. Does not block.
-    boolean wasRemoved();
+    boolean wasRemovedFromGroup();
 
     @Override
     void close() throws IOException;

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// The methods block, and are safe for any thread.
 public final class FailoverReadiness {
-    private static final Duration WAIT_MAX = Duration.ofSeconds(60);
+    private static final Duration READINESS_WAIT_MAX = Duration.ofSeconds(60);
 
     /// How long to wait for a master that has keys or does not answer. Copying its data may take much longer than a
     /// client waits for a reply.
@@ -50,24 +50,25 @@ public final class FailoverReadiness {
     /// @return null on success, otherwise the error for the client
     @Nullable
     String awaitSentinels() {
-        if (await(WAIT_MAX, () -> !expectsMoreSentinels(state.slotMap().clusterMap()))) {
+        if (awaitCondition(
+                READINESS_WAIT_MAX, () -> !expectsMoreSentinels(state.slotMap().clusterMap()))) {
             return null;
         }
-        return "The node has joined, but a failover may be impossible: after " + WAIT_MAX.toSeconds()
+        return "The node has joined, but a failover may be impossible: after " + READINESS_WAIT_MAX.toSeconds()
                 + " s, fewer than three nodes run a sentinel. The logs of the nodes say why";
     }
 
     private static boolean expectsMoreSentinels(ClusterMap map) {
         long healthyNodes =
                 map.getNodesList().stream().filter(node -> !node.getFailing()).count();
-        return EmbeddedSentinel.isGroupForming(map) && healthyNodes >= EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE;
+        return EmbeddedSentinel.needsMoreSentinels(map) && healthyNodes >= EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE;
     }
 
     /// Waits until this node could replace its new master. A timeout is no error, because replication goes on.
     void awaitSync(String masterId) {
         var master = state.slotMap().node(masterId);
         if (master != null && !master.getFailing()) {
-            await(hasNoKeys(master) ? WAIT_MAX : DATA_SYNC_WAIT_MAX, () -> !isCatchingUp(masterId));
+            awaitCondition(hasNoKeys(master) ? READINESS_WAIT_MAX : DATA_SYNC_WAIT_MAX, () -> !isCatchingUp(masterId));
         }
     }
 
@@ -82,7 +83,7 @@ public final class FailoverReadiness {
 
     private boolean hasNoKeys(NodeEntry node) {
         try {
-            var status = channels.call(
+            var status = channels.callNode(
                     node,
                     channel -> ShardGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -94,7 +95,7 @@ public final class FailoverReadiness {
     }
 
     /// Returns false after the timeout.
-    private boolean await(Duration timeout, BooleanSupplier condition) {
+    private boolean awaitCondition(Duration timeout, BooleanSupplier condition) {
         long beganNs = clock.nowNs();
         while (!condition.getAsBoolean()) {
             if (clock.nowNs() - beganNs > timeout.toNanos()) {

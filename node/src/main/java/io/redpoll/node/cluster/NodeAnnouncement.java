@@ -30,7 +30,7 @@ public final class NodeAnnouncement {
     /// @param directory the directory that may contain a saved cluster map. A node with a map can start without
     ///     `cluster-sentinels`
     /// @throws IOException if no name in `cluster-sentinels` can be resolved, and there is no saved map
-    public static NodeEntry of(Config config, String id, Path directory) throws IOException {
+    public static NodeEntry createNodeEntry(Config config, String id, Path directory) throws IOException {
         var server = ServerConfig.of(config);
         var cluster = ClusterConfig.of(config);
         var replication = ReplicationConfig.of(config);

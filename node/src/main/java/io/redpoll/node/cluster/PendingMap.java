@@ -13,7 +13,7 @@ final class PendingMap {
     private ClusterMap newestMap = ClusterMap.getDefaultInstance();
 
     /// Null while no map waits.
-    private @Nullable CompletableFuture<?> pendingTask;
+    private @Nullable CompletableFuture<?> pendingDelivery;
 
     PendingMap(Consumer<ClusterMap> consumer, Executor executor) {
         this.consumer = consumer;
@@ -25,16 +25,16 @@ final class PendingMap {
         if (map.getVersion() >= newestMap.getVersion()) {
             newestMap = map;
         }
-        if (pendingTask == null) {
-            pendingTask = CompletableFuture.runAsync(() -> consumer.accept(takeNewestMap()), executor);
+        if (pendingDelivery == null) {
+            pendingDelivery = CompletableFuture.runAsync(() -> consumer.accept(takeNewestMap()), executor);
         }
-        return pendingTask;
+        return pendingDelivery;
     }
 
     private synchronized ClusterMap takeNewestMap() {
         var map = newestMap;
         newestMap = ClusterMap.getDefaultInstance();
-        pendingTask = null;
+        pendingDelivery = null;
         return map;
     }
 }

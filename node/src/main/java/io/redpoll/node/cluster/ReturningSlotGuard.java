@@ -26,24 +26,24 @@ public final class ReturningSlotGuard {
     /// The timeout is long because a slot may have millions of keys to delete.
     private static final int REPLY_TIMEOUT_SECONDS = 60;
 
-    private static final int DATABASE = 0;
+    private static final int DEFAULT_DATABASE = 0;
 
     private final ServingState state;
     private final TemporaryChannels channels;
     private final Keyspace keyspace;
-    private final IntFunction<@Nullable String> deleteLocalCopies;
+    private final IntFunction<@Nullable String> deleteLocalStaleKeys;
 
-    /// @param deleteLocalCopies deletes the old copies that this node has in a slot; returns the reason if it
+    /// @param deleteLocalStaleKeys deletes the old copies that this node has in a slot; returns the reason if it
     ///     fails
     public ReturningSlotGuard(
             ServingState state,
             PeerChannels peers,
             Keyspace keyspace,
-            IntFunction<@Nullable String> deleteLocalCopies) {
+            IntFunction<@Nullable String> deleteLocalStaleKeys) {
         this.state = state;
         this.channels = new TemporaryChannels(peers);
         this.keyspace = keyspace;
-        this.deleteLocalCopies = deleteLocalCopies;
+        this.deleteLocalStaleKeys = deleteLocalStaleKeys;
     }
 
     /// Deletes old copies at the master of a shard that will get a slot.
@@ -51,10 +51,10 @@ public final class ReturningSlotGuard {
     /// @param masterId id of the master
     /// @return null on success, otherwise the reason of the failure
     @Nullable
-    String deleteOldCopies(int slot, String masterId) {
+    String deleteStaleKeysOnMaster(int slot, String masterId) {
         var slots = state.slotMap();
         if (masterId.equals(slots.ownNodeId())) {
-            return slots.stateOf(slot) == SlotState.MOVED_AWAY ? deleteLocalCopies.apply(slot) : null;
+            return slots.stateOf(slot) == SlotState.MOVED_AWAY ? deleteLocalStaleKeys.apply(slot) : null;
         }
         var shard = slots.shardOfNode(masterId);
         var master = slots.node(masterId);
@@ -68,7 +68,7 @@ public final class ReturningSlotGuard {
 
     private @Nullable String requestDeletion(NodeEntry master, int slot) {
         try {
-            var refusal = channels.call(
+            var refusal = channels.callNode(
                             master,
                             channel -> SlotReceiverGrpc.newBlockingStub(channel)
                                     .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -88,26 +88,27 @@ public final class ReturningSlotGuard {
     }
 
     /// Whether this node has keys in a slot that are neither old copies nor copies from an unfinished atomic migration.
-    boolean hasCurrentKeys(int slot) {
+    boolean hasLiveKeys(int slot) {
         var slots = state.slotMap();
         return slots.stateOf(slot) != SlotState.MOVED_AWAY
                 && slots.stateOf(slot) != SlotState.IMPORTING_ATOMICALLY
-                && keyspace.keyCount(DATABASE, slot) > 0;
+                && keyspace.keyCount(DEFAULT_DATABASE, slot) > 0;
     }
 
     /// Deletes all old copies that this node has.
     ///
     /// @param otherKeysError the error message to return if other keys remain
     /// @return null if the node is empty now, otherwise an error message
-    public @Nullable String deleteAllLocalCopies(String otherKeysError) {
+    public @Nullable String deleteAllLocalStaleKeys(String otherKeysError) {
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            if (state.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.keyCount(DATABASE, slot) > 0) {
-                var failure = deleteLocalCopies.apply(slot);
+            if (state.slotMap().stateOf(slot) == SlotState.MOVED_AWAY
+                    && keyspace.keyCount(DEFAULT_DATABASE, slot) > 0) {
+                var failure = deleteLocalStaleKeys.apply(slot);
                 if (failure != null) {
                     return failure;
                 }
             }
         }
-        return keyspace.keyCount(DATABASE) == 0 ? null : otherKeysError;
+        return keyspace.keyCount(DEFAULT_DATABASE) == 0 ? null : otherKeysError;
     }
 }

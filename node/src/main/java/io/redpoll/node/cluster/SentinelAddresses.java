@@ -15,7 +15,7 @@ final class SentinelAddresses {
     }
 
     /// The address that a sentinel inside this node has, or would have.
-    static Stream<HostAndPort> of(NodeEntry node) {
+    static Stream<HostAndPort> ofEmbeddedSentinel(NodeEntry node) {
         return addressIfValid(node.getHost(), node.getPeerPort());
     }
 

@@ -36,20 +36,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// A cluster runs one sentinel if it has one or two nodes, five if it has seven or more, and otherwise three. Each node
 /// decides from the cluster map whether it has to run a sentinel. A sentinel is replaced if its node has been down for
-/// [#REPLACE_AFTER_DOWN_NS], or has left the cluster. In the second case it keeps running until it has been replaced.
+/// [#DOWNTIME_BEFORE_REPLACEMENT_NS], or has left the cluster. In the second case it keeps running until it has been
+/// replaced.
 public final class SentinelHosting implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(SentinelHosting.class.getName());
 
     /// Longer than a restart takes.
-    private static final long REPLACE_AFTER_DOWN_NS = TimeUnit.SECONDS.toNanos(60);
+    private static final long DOWNTIME_BEFORE_REPLACEMENT_NS = TimeUnit.SECONDS.toNanos(60);
 
     /// How long a node that has to start a sentinel may be down before the next node starts one instead.
-    private static final long CANDIDATE_DOWN_NS_MAX = TimeUnit.SECONDS.toNanos(20);
+    private static final long CANDIDATE_DOWNTIME_NS_MAX = TimeUnit.SECONDS.toNanos(20);
 
     private static final int REPLY_TIMEOUT_MS = 1_000;
 
     /// A forged map can list hundreds of silent addresses, and the caller may hold this object's monitor.
-    private static final int ASKED_ADDRESSES_MAX = 20;
+    private static final int QUERIED_ADDRESSES_MAX = 20;
 
     private static final long CHECK_INTERVAL_MS = 1_000;
     private static final long JOIN_RETRY_MS = 10_000;
@@ -58,7 +59,7 @@ public final class SentinelHosting implements AutoCloseable {
     private final ControlLink controlLink;
     private final Path sentinelDirectory;
     private final PeerServer server;
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final TlsContext tls;
     private final MonotonicClock clock;
     private final ScheduledExecutorService executor;
@@ -67,8 +68,9 @@ public final class SentinelHosting implements AutoCloseable {
     /// One permit for each thread that starts or stops the sentinel.
     private final Semaphore threadPermits = new Semaphore(THREADS_MAX);
 
-    /// The map of the last call of [#resumeSentinel(ClusterMap)], while a thread works on it or on an earlier one.
-    private final AtomicReference<@Nullable ClusterMap> mapToResume = new AtomicReference<>();
+    /// The map of the last call of [#restartSentinel(ClusterMap)], while a thread works on it or on an earlier
+    /// one.
+    private final AtomicReference<@Nullable ClusterMap> latestMapForRestart = new AtomicReference<>();
 
     /// Whether another call of [#onMapChanged] is scheduled. Used only by the map's thread.
     private boolean isCheckScheduled;
@@ -76,7 +78,7 @@ public final class SentinelHosting implements AutoCloseable {
     private volatile @Nullable EmbeddedSentinel sentinel;
 
     /// The ids of the nodes that have to start a sentinel. Used only by the map's thread.
-    private List<String> candidateIds = List.of();
+    private List<String> candidateNodeIds = List.of();
 
     /// Whether this node has begun to run a sentinel that the map does not list yet. Used only by the map's
     /// thread.
@@ -98,14 +100,14 @@ public final class SentinelHosting implements AutoCloseable {
             ControlLink controlLink,
             Path dataDirectory,
             PeerServer server,
-            PeerChannels peers,
+            PeerChannels peerChannels,
             TlsContext tls,
             MonotonicClock clock,
             ScheduledExecutorService executor) {
         this.controlLink = controlLink;
         this.sentinelDirectory = dataDirectory.resolve("sentinel");
         this.server = server;
-        this.peers = peers;
+        this.peerChannels = peerChannels;
         this.tls = tls;
         this.clock = clock;
         this.executor = executor;
@@ -114,26 +116,26 @@ public final class SentinelHosting implements AutoCloseable {
     /// Starts the sentinel that this node had before, unless it was replaced meanwhile. Returns at once.
     ///
     /// @param savedMap the last map that this node was sent
-    void resumeSentinel(ClusterMap savedMap) {
-        if (Files.exists(sentinelDirectory) && mapToResume.getAndSet(savedMap) == null) {
-            Thread.ofVirtual().name("embedded sentinel").start(this::resumeWithLatestMap);
+    void restartSentinel(ClusterMap savedMap) {
+        if (Files.exists(sentinelDirectory) && latestMapForRestart.getAndSet(savedMap) == null) {
+            Thread.ofVirtual().name("embedded sentinel").start(this::restartWithLatestMap);
         }
     }
 
-    private void resumeWithLatestMap() {
-        var kept = Objects.requireNonNull(mapToResume.get());
+    private void restartWithLatestMap() {
+        var kept = Objects.requireNonNull(latestMapForRestart.get());
         try {
-            resumeWithRetries(kept);
+            restartWithRetries(kept);
         } finally {
-            if (!mapToResume.compareAndSet(kept, null)) {
-                Thread.ofVirtual().name("embedded sentinel").start(this::resumeWithLatestMap);
+            if (!latestMapForRestart.compareAndSet(kept, null)) {
+                Thread.ofVirtual().name("embedded sentinel").start(this::restartWithLatestMap);
             }
         }
     }
 
-    /// Like [#resumeSentinel(ClusterMap)], for a node that has left its cluster: only if the sentinels in the
+    /// Like [#restartSentinel(ClusterMap)], for a node that has left its cluster: only if the sentinels in the
     /// remaining nodes are no majority, and so cannot replace this one.
-    void resumeIfNeeded(ClusterMap savedMap) throws IOException {
+    void restartIfNeededForQuorum(ClusterMap savedMap) throws IOException {
         deleteFormerRaftLog(savedMap);
         long remaining = savedMap.getNodesList().stream()
                 .filter(node -> !node.getFailing() && isListedAsSentinel(savedMap, node))
@@ -142,14 +144,14 @@ public final class SentinelHosting implements AutoCloseable {
                 && 2 * remaining <= savedMap.getSentinelsCount()
                 && Files.exists(sentinelDirectory)) {
             controlLink.applyMapAndWait(savedMap);
-            resumeSentinel(savedMap);
+            restartSentinel(savedMap);
         }
     }
 
-    private void resumeWithRetries(ClusterMap savedMap) {
+    private void restartWithRetries(ClusterMap savedMap) {
         try {
             var map = savedMap;
-            while (!tryResume(fetchNewestMap(map)) && !isClosed) {
+            while (!tryRestartSentinel(fetchNewestMap(map)) && !isClosed) {
                 var current = controlLink.slotMap().clusterMap();
                 map = current.getVersion() > map.getVersion() ? current : map;
             }
@@ -161,9 +163,9 @@ public final class SentinelHosting implements AutoCloseable {
     }
 
     /// Returns false if the sentinel has no data and its group is not available yet.
-    private boolean tryResume(ClusterMap map) throws IOException, InterruptedException {
-        if (!isListedAsSentinel(map, controlLink.self())) {
-            deleteLogUnlessRunning();
+    private boolean tryRestartSentinel(ClusterMap map) throws IOException, InterruptedException {
+        if (!isListedAsSentinel(map, controlLink.ownNode())) {
+            deleteRaftLogUnlessRunning();
             return true;
         }
         try {
@@ -180,12 +182,12 @@ public final class SentinelHosting implements AutoCloseable {
     void deleteFormerRaftLog(ClusterMap map) throws IOException {
         boolean isNeeded = map.getVersion() == 0 || controlLink.needsOwnSentinel(map);
         if (!isNeeded && !controlLink.isInCluster() && startingThread == null) {
-            deleteLogUnlessRunning();
+            deleteRaftLogUnlessRunning();
         }
     }
 
     /// A newer map may have made this node start a sentinel meanwhile.
-    synchronized void deleteLogUnlessRunning() throws IOException {
+    synchronized void deleteRaftLogUnlessRunning() throws IOException {
         if (sentinel == null && Files.exists(sentinelDirectory)) {
             deleteRecursively(sentinelDirectory);
         }
@@ -205,9 +207,9 @@ public final class SentinelHosting implements AutoCloseable {
     private ClusterMap fetchNewestMap(ClusterMap knownMap) {
         var newest = knownMap;
         for (var other : otherSentinelAddresses(knownMap).stream()
-                .limit(ASKED_ADDRESSES_MAX)
+                .limit(QUERIED_ADDRESSES_MAX)
                 .toList()) {
-            var channel = peers.builderFor(other.host(), other.port()).build();
+            var channel = peerChannels.builderFor(other.host(), other.port()).build();
             try {
                 var theirs = ControlGrpc.newBlockingStub(channel)
                         .withDeadlineAfter(REPLY_TIMEOUT_MS, TimeUnit.MILLISECONDS)
@@ -234,14 +236,14 @@ public final class SentinelHosting implements AutoCloseable {
     /// address change the map updates the node's entry before the sentinel's.
     private List<HostAndPort> otherSentinelAddresses(ClusterMap map) {
         return map.getSentinelsList().stream()
-                .filter(entry -> !entry.getId().equals(controlLink.self().getId()))
+                .filter(entry -> !entry.getId().equals(controlLink.ownNode().getId()))
                 .flatMap(entry -> Stream.concat(
                         SentinelAddresses.of(entry)
                                 .flatMap(address -> controlLink.candidateAddresses(address).stream()),
                         map.getNodesList().stream()
                                 .filter(node ->
                                         entry.getInNode() && node.getId().equals(entry.getId()))
-                                .flatMap(SentinelAddresses::of)))
+                                .flatMap(SentinelAddresses::ofEmbeddedSentinel)))
                 .distinct()
                 .toList();
     }
@@ -250,13 +252,13 @@ public final class SentinelHosting implements AutoCloseable {
     /// sentinel takes a few seconds to stop. This method waits for that, because it cannot serve a new cluster.
     synchronized void startFirstSentinelIfNeeded() throws IOException, InterruptedException {
         if (!controlLink.knowsSentinels()) {
-            setFormerLogAside();
+            moveOldRaftLogAside();
             startSentinel(List.of());
         }
     }
 
     /// A log that was not resumed belongs to a cluster that this node has left, and would revive that group.
-    private void setFormerLogAside() throws IOException {
+    private void moveOldRaftLogAside() throws IOException {
         if (sentinel == null && Files.isDirectory(sentinelDirectory)) {
             var aside = sentinelDirectory.resolveSibling("sentinel.former");
             if (Files.exists(aside)) {
@@ -294,11 +296,11 @@ public final class SentinelHosting implements AutoCloseable {
         var provider = ServiceLoader.load(EmbeddedSentinel.Provider.class)
                 .findFirst()
                 .orElseThrow(() -> new IOException("no sentinel is known: set cluster-sentinels"));
-        var address = SentinelAddresses.of(controlLink.self())
+        var address = SentinelAddresses.ofEmbeddedSentinel(controlLink.ownNode())
                 .findFirst()
                 .orElseThrow(() -> new IOException("this node does not know its own address yet"));
         var site = new EmbeddedSentinel.Site(
-                controlLink.self().getId(),
+                controlLink.ownNode().getId(),
                 sentinelDirectory,
                 address,
                 () -> Stream.concat(
@@ -308,7 +310,7 @@ public final class SentinelHosting implements AutoCloseable {
                         .toList(),
                 replacedSentinels,
                 server,
-                peers,
+                peerChannels,
                 tls);
         try {
             sentinel = provider.start(site);
@@ -322,11 +324,12 @@ public final class SentinelHosting implements AutoCloseable {
     /// thread.
     void onMapChanged(SlotMap slots) {
         var map = slots.clusterMap();
-        if (isListedAsSentinel(map, controlLink.self())) {
+        if (isListedAsSentinel(map, controlLink.ownNode())) {
             isJoiningGroup = false;
             // If another sentinel gets this one's former address, the map drops this one until it has its new address.
             // So an entry counts only if it has the current address.
-            var ownIfKnown = SentinelAddresses.of(controlLink.self()).toList();
+            var ownIfKnown =
+                    SentinelAddresses.ofEmbeddedSentinel(controlLink.ownNode()).toList();
             wasListedInMap |= map.getSentinelsList().stream()
                     .flatMap(SentinelAddresses::of)
                     .anyMatch(ownIfKnown::contains);
@@ -335,27 +338,28 @@ public final class SentinelHosting implements AutoCloseable {
                     (startingThread != null || sentinel != null) && !tryStartThread(this::stopReplacedSentinel);
         } else if (isJoiningGroup) {
             var running = sentinel;
-            if (running != null && running.wasRemoved()) {
+            if (running != null && running.wasRemovedFromGroup()) {
                 tryStartThread(this::stopSentinelIfRemoved);
             }
             scheduleCheck();
         }
         // New sentinels send a map before they have added themselves to it. A node cannot join a group that it does not
         // know, and would start a second one.
-        if (!slots.hasSentinelsInNodes() || isListedAsSentinel(map, controlLink.self())) {
-            candidateIds = List.of(); // a turn must not carry over to this node's next cluster
+        if (!slots.hasSentinelsInNodes() || isListedAsSentinel(map, controlLink.ownNode())) {
+            candidateNodeIds = List.of(); // a turn must not carry over to this node's next cluster
             return;
         }
         trackFailingNodes(slots);
         var present = map.getSentinelsList().stream()
-                .filter(entry -> slots.node(entry.getId()) != null && !isDownFor(REPLACE_AFTER_DOWN_NS, entry.getId()))
+                .filter(entry ->
+                        slots.node(entry.getId()) != null && !isDownFor(DOWNTIME_BEFORE_REPLACEMENT_NS, entry.getId()))
                 .toList();
         int missing = Math.max(0, EmbeddedSentinel.sentinelCountFor(map.getNodesCount()) - present.size());
-        var former = candidateIds.stream()
-                .filter(id -> !isDownFor(CANDIDATE_DOWN_NS_MAX, id))
+        var former = candidateNodeIds.stream()
+                .filter(id -> !isDownFor(CANDIDATE_DOWNTIME_NS_MAX, id))
                 .toList();
         var next = chooseCandidates(map, former, missing);
-        candidateIds = next.stream().map(NodeEntry::getId).toList();
+        candidateNodeIds = next.stream().map(NodeEntry::getId).toList();
         boolean isTurn = next.stream().anyMatch(node -> node.getId().equals(slots.ownNodeId()));
         if (isTurn && !isJoiningGroup) {
             // If the nodes of all sentinels have left the cluster, those sentinels are still the only ones that know
@@ -365,7 +369,7 @@ public final class SentinelHosting implements AutoCloseable {
                             group.stream().flatMap(SentinelAddresses::of),
                             next.stream()
                                     .filter(node -> !node.getId().equals(slots.ownNodeId()))
-                                    .flatMap(SentinelAddresses::of))
+                                    .flatMap(SentinelAddresses::ofEmbeddedSentinel))
                     .toList();
             var leaving = map.getSentinelsList().stream()
                     .filter(entry -> !present.contains(entry))
@@ -407,7 +411,7 @@ public final class SentinelHosting implements AutoCloseable {
     /// Stops the sentinel of this node. The group has replaced it and continues without it.
     private synchronized void stopReplacedSentinel() {
         if (sentinel == null
-                || isListedAsSentinel(fetchNewestMap(controlLink.slotMap().clusterMap()), controlLink.self())) {
+                || isListedAsSentinel(fetchNewestMap(controlLink.slotMap().clusterMap()), controlLink.ownNode())) {
             return;
         }
         suspendSentinel();
@@ -425,7 +429,7 @@ public final class SentinelHosting implements AutoCloseable {
     /// Stops a sentinel that the group has removed before any map listed it, so that this node can start a new one.
     private synchronized void stopSentinelIfRemoved() {
         var running = sentinel;
-        if (running != null && running.wasRemoved()) {
+        if (running != null && running.wasRemovedFromGroup()) {
             stopReplacedSentinel();
         }
     }
@@ -434,8 +438,8 @@ public final class SentinelHosting implements AutoCloseable {
     private void trackFailingNodes(SlotMap slots) {
         failingSinceNs.keySet().removeIf(id -> !isFailing(slots, id));
         slots.clusterMap().getSentinelsList().forEach(entry -> trackIfFailing(slots, entry.getId()));
-        candidateIds.forEach(id -> trackIfFailing(slots, id));
-        if (failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(REPLACE_AFTER_DOWN_NS, id))) {
+        candidateNodeIds.forEach(id -> trackIfFailing(slots, id));
+        if (failingSinceNs.keySet().stream().anyMatch(id -> !isDownFor(DOWNTIME_BEFORE_REPLACEMENT_NS, id))) {
             scheduleCheck();
         }
     }
@@ -443,11 +447,11 @@ public final class SentinelHosting implements AutoCloseable {
     private void scheduleCheck() {
         if (!isCheckScheduled) {
             isCheckScheduled = true;
-            executor.schedule(this::checkAgain, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
+            executor.schedule(this::runScheduledCheck, CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
         }
     }
 
-    private void checkAgain() {
+    private void runScheduledCheck() {
         isCheckScheduled = false;
         onMapChanged(controlLink.slotMap());
     }
@@ -488,12 +492,12 @@ public final class SentinelHosting implements AutoCloseable {
         var slots = controlLink.slotMap();
         var map = slots.clusterMap();
         return startingThread == null
-                && (sentinel != null) == isListedAsSentinel(map, controlLink.self())
+                && (sentinel != null) == isListedAsSentinel(map, controlLink.ownNode())
                 && map.getSentinelsCount() >= EmbeddedSentinel.sentinelCountFor(map.getNodesCount())
                 && map.getSentinelsList().stream().allMatch(entry -> slots.node(entry.getId()) != null);
     }
 
-    /// Stops the sentinel, and keeps its log for [#resumeSentinel(ClusterMap)].
+    /// Stops the sentinel, and keeps its log for [#restartSentinel(ClusterMap)].
     synchronized void suspendSentinel() {
         closeSentinel();
         controlLink.forgetEmbeddedSentinel();

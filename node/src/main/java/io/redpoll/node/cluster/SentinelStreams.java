@@ -65,22 +65,22 @@ public final class SentinelStreams implements AutoCloseable {
     private static final int STREAMS_MAX = 7;
 
     /// If the maps of the streams take more, a new stream replaces another one. Two maps always fit.
-    private static final long MAPS_BYTES_MAX = 2 * HeapBudget.PEERS.bytesMax();
+    private static final long TOTAL_MAP_BYTES_MAX = 2 * HeapBudget.PEERS.bytesMax();
 
     /// How much longer a stream may keep its event loop busy than idle. A change of a few bytes costs as much as the
     /// whole map, so the changes in a socket's buffer could take hours. A new stream begins with the newest map.
-    private static final long EXCESS_BUSY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long BUSY_MINUS_IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// An update counts for at most this long, because the process may have been paused meanwhile.
-    private static final long COUNTED_UPDATE_NS_MAX = EXCESS_BUSY_NS_MAX / 2;
+    private static final long BUSY_NS_PER_UPDATE_MAX = BUSY_MINUS_IDLE_NS_MAX / 2;
 
     /// The node that the streams belong to.
     public interface Owner {
         /// How the node announces itself.
-        NodeEntry self();
+        NodeEntry ownNode();
 
         /// The newest map that the node has.
-        ClusterMap map();
+        ClusterMap newestMap();
 
         /// Whether the node is in a cluster.
         boolean isInCluster();
@@ -107,18 +107,18 @@ public final class SentinelStreams implements AutoCloseable {
     /// The position of the next attempt in the list of addresses.
     private int nextAddressIndex;
 
-    private int addressRound;
+    private int addressCycleCount;
 
     /// How many attempts have failed since the node has lost its last sentinel.
     private int failedAttempts;
 
     /// When too few streams were usable for the last time.
-    private long tooFewStreamsAtNs;
+    private long lastStreamShortageAtNs;
 
     private volatile @Nullable Future<?> nextCheck;
     private volatile Throwable lastFailure =
             Status.UNAVAILABLE.withDescription("not connected yet").asRuntimeException();
-    private volatile String connectionRefusal = "";
+    private volatile String authFailureReason = "";
     private volatile boolean isClosed;
 
     /// @param newChannelBuilder returns a new builder for a channel to an address
@@ -145,13 +145,13 @@ public final class SentinelStreams implements AutoCloseable {
         var usable = usableStreams();
         int needed = streamsNeeded();
         if (usable.size() < needed) {
-            tooFewStreamsAtNs = clock.nowNs();
+            lastStreamShortageAtNs = clock.nowNs();
             if (usable.size() + opening < needed) {
                 nextAddress(sentinels).ifPresent(this::openStream);
             }
         } else {
             nextAddressIndex = 0;
-            if (clock.nowNs() - tooFewStreamsAtNs > SPARE_STREAM_RETENTION_NS) {
+            if (clock.nowNs() - lastStreamShortageAtNs > SPARE_STREAM_RETENTION_NS) {
                 var kept = usable.subList(0, needed);
                 streams.stream().filter(stream -> !kept.contains(stream)).forEach(Stream::closeGracefully);
             }
@@ -159,7 +159,7 @@ public final class SentinelStreams implements AutoCloseable {
     }
 
     private int streamsNeeded() {
-        return owner.isInCluster() && owner.map().getSentinelsCount() > 1 ? 2 : 1;
+        return owner.isInCluster() && owner.newestMap().getSentinelsCount() > 1 ? 2 : 1;
     }
 
     /// One usable stream for each sentinel, because two addresses may lead to the same one.
@@ -182,14 +182,14 @@ public final class SentinelStreams implements AutoCloseable {
     private Optional<HostAndPort> nextAddress(List<HostAndPort> sentinels) {
         var open = streams.stream().map(stream -> stream.address).toList();
         var addresses = new ArrayList<>(sentinels);
-        Collections.rotate(addresses, owner.self().getId().hashCode());
+        Collections.rotate(addresses, owner.ownNode().getId().hashCode());
         if (!hasAnySentinelAnswered() && !open.containsAll(sentinels)) {
-            addresses.addAll(owner.fallbackAddresses(addressRound));
+            addresses.addAll(owner.fallbackAddresses(addressCycleCount));
         }
         for (int i = 0; i < addresses.size(); i++) {
             if (nextAddressIndex >= addresses.size()) {
                 nextAddressIndex = 0;
-                addressRound++;
+                addressCycleCount++;
             }
             var address = addresses.get(nextAddressIndex++);
             if (!open.contains(address)) {
@@ -200,7 +200,7 @@ public final class SentinelStreams implements AutoCloseable {
     }
 
     private void openStream(HostAndPort address) {
-        while (streams.size() >= STREAMS_MAX || totalMapBytes() > MAPS_BYTES_MAX) {
+        while (streams.size() >= STREAMS_MAX || totalMapBytes() > TOTAL_MAP_BYTES_MAX) {
             streams.stream()
                     .filter(stream -> !stream.isUsable())
                     .findFirst()
@@ -214,14 +214,14 @@ public final class SentinelStreams implements AutoCloseable {
                 .keepAliveTimeout(KEEP_ALIVE_SECONDS, TimeUnit.SECONDS)
                 .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                 .build();
-        var map = owner.map();
+        var map = owner.newestMap();
         var stream = new Stream(address, channel, map);
         stream.mapBytes = ParsedSize.of(map);
         ControlGrpc.newStub(channel)
                 .withExecutor(Runnable::run) // a heartbeat wakes up only the event loop
                 .watch(stream)
                 .onNext(Announcement.newBuilder()
-                        .setNode(owner.self())
+                        .setNode(owner.ownNode())
                         .setMapVersion(map.getVersion())
                         .setMapChecksum(MapChanges.checksum(map))
                         .build());
@@ -264,25 +264,25 @@ public final class SentinelStreams implements AutoCloseable {
             return;
         }
         failedAttempts = 0;
-        connectionRefusal = "";
+        authFailureReason = "";
         owner.onMapReceived(map);
-        offerMapIfSentinelHasNone(stream, map);
+        sendMapIfSentinelHasNone(stream, map);
         if (isFirst && stream.isUsable()) {
             maintainStreams();
         }
     }
 
     /// Sends this node's map to a sentinel that has none, so that sentinels recover after losing their disks.
-    private void offerMapIfSentinelHasNone(Stream stream, ClusterMap sentinelMap) {
-        if (stream.hasOfferedMap || sentinelMap.getNodesCount() > 0 || !owner.isInCluster()) {
+    private void sendMapIfSentinelHasNone(Stream stream, ClusterMap sentinelMap) {
+        if (stream.hasSentOwnMap || sentinelMap.getNodesCount() > 0 || !owner.isInCluster()) {
             return;
         }
-        stream.hasOfferedMap = true;
-        var own = owner.map();
+        stream.hasSentOwnMap = true;
+        var own = owner.newestMap();
         LOG.log(Level.FINE, "The sentinel at {0} has no cluster map yet; this node sends it version {1}", new Object[] {
             stream.address, Long.toString(own.getVersion())
         });
-        stream.send(Announcement.newBuilder().setNode(owner.self()).setMap(own));
+        stream.send(Announcement.newBuilder().setNode(owner.ownNode()).setMap(own));
     }
 
     private void onFailure(Stream stream, Throwable error) {
@@ -295,7 +295,7 @@ public final class SentinelStreams implements AutoCloseable {
             return;
         }
         if (PeerErrors.isMisconfigured(error)) {
-            connectionRefusal = stream.address + ": " + PeerErrors.describe(error);
+            authFailureReason = stream.address + ": " + PeerErrors.describe(error);
         }
         var sentinels = owner.sentinelAddresses();
         if (++failedAttempts == sentinels.size()) {
@@ -343,8 +343,8 @@ public final class SentinelStreams implements AutoCloseable {
 
     /// Which sentinel has refused the login or the certificate of this node, and why; empty if a sentinel has answered
     /// since then. Safe for any thread.
-    String connectionRefusal() {
-        return connectionRefusal;
+    String authFailureReason() {
+        return authFailureReason;
     }
 
     /// Closes all streams, which may belong to a cluster that this node has left.
@@ -366,15 +366,15 @@ public final class SentinelStreams implements AutoCloseable {
     private final class Stream implements ClientResponseObserver<Announcement, MapUpdate> {
         final HostAndPort address;
         final ManagedChannel channel;
-        boolean hasOfferedMap;
+        boolean hasSentOwnMap;
         boolean isAnnouncementDue;
         private @Nullable ClientCallStreamObserver<Announcement> call;
 
         /// The map to which the next change applies. Used only by the callbacks.
         private ClusterMap map;
 
-        /// See [#EXCESS_BUSY_NS_MAX]. Used only by the callbacks.
-        private long excessBusyNs;
+        /// See [#BUSY_MINUS_IDLE_NS_MAX]. Used only by the callbacks.
+        private long busyMinusIdleNs;
 
         /// When the last update was done. Used only by the callbacks.
         private long updateHandledAtNs = clock.nowNs();
@@ -408,7 +408,7 @@ public final class SentinelStreams implements AutoCloseable {
         void announceIfDue() {
             if (isAnnouncementDue && call != null && call.isReady()) {
                 isAnnouncementDue = false;
-                send(Announcement.newBuilder().setNode(owner.self()));
+                send(Announcement.newBuilder().setNode(owner.ownNode()));
             }
         }
 
@@ -438,8 +438,8 @@ public final class SentinelStreams implements AutoCloseable {
         public void onNext(MapUpdate update) {
             boolean isFirst = !hasAnswered;
             long beganNs = clock.nowNs();
-            excessBusyNs = Math.max(0, excessBusyNs - (beganNs - updateHandledAtNs));
-            if (excessBusyNs > EXCESS_BUSY_NS_MAX) {
+            busyMinusIdleNs = Math.max(0, busyMinusIdleNs - (beganNs - updateHandledAtNs));
+            if (busyMinusIdleNs > BUSY_MINUS_IDLE_NS_MAX) {
                 throw new IllegalStateException("the sentinel sends changes faster than this node can apply them");
             }
             if (update.hasMap()) {
@@ -455,18 +455,18 @@ public final class SentinelStreams implements AutoCloseable {
             hasAnswered = true;
             boolean isNew = isFirst || update.hasMap() || update.hasChange();
             if (isNew) {
-                checkMap();
+                validateAndMeasureMap();
             }
             updateHandledAtNs = clock.nowNs();
-            excessBusyNs += Math.min(COUNTED_UPDATE_NS_MAX, updateHandledAtNs - beganNs);
+            busyMinusIdleNs += Math.min(BUSY_NS_PER_UPDATE_MAX, updateHandledAtNs - beganNs);
             if (isNew && pendingMap.getAndSet(map) == null) {
                 runOnExecutor(() -> onMapReceived(this, Objects.requireNonNull(pendingMap.getAndSet(null)), isFirst));
             }
         }
 
-        private void checkMap() {
+        private void validateAndMeasureMap() {
             mapBytes = MapCheck.checkAndEstimateBytes(map);
-            if (totalMapBytes() - mapBytes > MAPS_BYTES_MAX) {
+            if (totalMapBytes() - mapBytes > TOTAL_MAP_BYTES_MAX) {
                 mapBytes = 0;
                 map = ClusterMap.getDefaultInstance();
                 throw new IllegalStateException("the heap of this node has no room for another copy of the map");

@@ -18,7 +18,7 @@ import java.util.function.IntConsumer;
 ///
 /// Restrictions are bits of one word, so that a command needs a single load to find out that there are none. Any thread
 /// may set them. After stopping writes, a caller must lock and unlock every slot to be sure that no write is still in
-/// progress (see [#restrict(int)]).
+/// progress (see [#addRestrictions(int)]).
 public final class ServingState {
     /// The data is not complete yet.
     public static final int LOADING = 1;
@@ -31,17 +31,17 @@ public final class ServingState {
     /// In strict mode: too few replicas are connected to make a reply safe.
     public static final int NO_QUORUM = 1 << 16;
     /// This node is a replica that has lost its master.
-    public static final int STALE = 1 << 4;
+    public static final int STALE_REPLICA = 1 << 4;
     /// Fewer replicas are up to date than `min-replicas-to-write` requires.
     public static final int TOO_FEW_REPLICAS = 1 << 6;
     /// The shard is changing its master: commands on its keys wait until the new master is known.
-    public static final int BETWEEN_MASTERS = 1 << 7;
+    public static final int MASTER_CHANGING = 1 << 7;
     /// Writes wait because CLIENT PAUSE said so.
     public static final int WRITES_PAUSED = 1 << 8;
     /// All commands wait because CLIENT PAUSE said so. Set together with [#WRITES_PAUSED].
     public static final int ALL_PAUSED = 1 << 9;
     /// A slow command is running: commands on keys that it has locked wait.
-    public static final int LONG_COMMAND = 1 << 10;
+    public static final int SLOW_COMMAND_RUNNING = 1 << 10;
     /// A script that has locked all keys has been running for too long.
     public static final int SCRIPT_BUSY = 1 << 11;
     /// The last snapshot failed, and `stop-writes-on-bgsave-error` is on.
@@ -49,25 +49,25 @@ public final class ServingState {
     /// Writes wait because the process is about to end.
     public static final int SHUTTING_DOWN = 1 << 13;
     /// Writes wait because the disk is too far behind with the append-only file.
-    public static final int DISK_BEHIND = 1 << 14;
+    public static final int AOF_LAGGING = 1 << 14;
     /// Commands on some slots wait while other nodes take these over: see [#setFrozenSlots(List)].
     public static final int SLOTS_FROZEN = 1 << 15;
     /// Replaces [#SLOTS_FROZEN] if the sentinels do not say who owns the frozen slots: commands on them fail.
-    public static final int SLOTS_IN_DOUBT = 1 << 20;
+    public static final int SLOT_OWNER_UNKNOWN = 1 << 20;
     /// A slot has no working master, and `cluster-require-full-coverage` is `yes`.
     public static final int SLOTS_UNCOVERED = 1 << 21;
     /// Writes are refused, and no key expires or is evicted, because the disk of the append-only file is full.
     public static final int DISK_FULL = 1 << 22;
     /// All reasons for which the data must not change: no key expires or is evicted meanwhile.
-    public static final int ANY_WRITE_PAUSE = PAUSED_FOR_HAND_OVER | WRITES_PAUSED | SHUTTING_DOWN | DISK_BEHIND;
+    public static final int ANY_WRITE_PAUSE = PAUSED_FOR_HAND_OVER | WRITES_PAUSED | SHUTTING_DOWN | AOF_LAGGING;
     /// Cluster mode is on: commands are routed by the slot map.
     public static final int CLUSTER_MODE = 1 << 5;
 
-    private static final VarHandle RESTRICTIONS;
+    private static final VarHandle RESTRICTIONS_HANDLE;
 
     static {
         try {
-            RESTRICTIONS = MethodHandles.lookup().findVarHandle(ServingState.class, "restrictions", int.class);
+            RESTRICTIONS_HANDLE = MethodHandles.lookup().findVarHandle(ServingState.class, "restrictions", int.class);
         } catch (ReflectiveOperationException e) {
             throw new ExceptionInInitializerError(e);
         }
@@ -76,7 +76,7 @@ public final class ServingState {
     private final boolean isClusterEnabled;
     private volatile int restrictions;
 
-    private volatile IntConsumer liftListener = lifted -> {};
+    private volatile IntConsumer restrictionsLiftedListener = lifted -> {};
     private volatile long masterGeneration;
     private volatile SlotMap slotMap;
     private List<SlotRange> frozenSlots = List.of();
@@ -84,17 +84,17 @@ public final class ServingState {
     private volatile ClusterDownConfig clusterDownConfig = ClusterDownConfig.DEFAULT;
     private final Departures departures = new Departures();
     private volatile String masterAddress = "";
-    private volatile long transferConfirmedAtNs = System.nanoTime() - Departures.MAP_DELAY_NS_MAX;
+    private volatile long migrationConfirmedAtNs = System.nanoTime() - Departures.MAP_PROPAGATION_NS_MAX;
 
     /// For each slot, the last move in which this node found the slot empty.
-    private final Map<Integer, SlotMove> emptiedMoves = new ConcurrentHashMap<>();
+    private final Map<Integer, SlotMove> drainedMoveBySlot = new ConcurrentHashMap<>();
 
     /// @param ownNodeId this node's id
     public ServingState(boolean isClusterEnabled, String ownNodeId) {
         this.isClusterEnabled = isClusterEnabled;
         this.slotMap = SlotMap.empty(ownNodeId);
         if (isClusterEnabled) {
-            restrict(CLUSTER_MODE);
+            addRestrictions(CLUSTER_MODE);
         }
     }
 
@@ -103,26 +103,26 @@ public final class ServingState {
         return restrictions;
     }
 
-    public boolean is(int restriction) {
+    public boolean hasRestriction(int restriction) {
         return (restrictions & restriction) != 0;
     }
 
     /// Sets restriction bits. Commands that passed the check earlier may still be running: lock and unlock every slot
     /// to wait for them.
-    public void restrict(int bits) {
-        RESTRICTIONS.getAndBitwiseOr(this, bits);
+    public void addRestrictions(int bits) {
+        RESTRICTIONS_HANDLE.getAndBitwiseOr(this, bits);
     }
 
     public void liftRestrictions(int bits) {
-        int lifted = (int) RESTRICTIONS.getAndBitwiseAnd(this, ~bits) & bits;
+        int lifted = (int) RESTRICTIONS_HANDLE.getAndBitwiseAnd(this, ~bits) & bits;
         if (lifted != 0) {
-            liftListener.accept(lifted);
+            restrictionsLiftedListener.accept(lifted);
         }
     }
 
     /// Sets the listener that receives the restriction bits that were cleared. It runs on the thread that cleared them.
     public void onRestrictionsLifted(IntConsumer listener) {
-        liftListener = listener;
+        restrictionsLiftedListener = listener;
     }
 
     /// A number that changes each time this node becomes the master of its shard; 0 while it is not the master.
@@ -145,8 +145,10 @@ public final class ServingState {
     /// Replaces the map by a newer one. Frozen slots stay frozen.
     public synchronized void setSlotMap(SlotMap newSlots) {
         departures.recordDepartures(slotMap, newSlots);
-        if (!emptiedMoves.isEmpty()) {
-            emptiedMoves.values().retainAll(new HashSet<>(newSlots.clusterMap().getMovesList()));
+        if (!drainedMoveBySlot.isEmpty()) {
+            drainedMoveBySlot
+                    .values()
+                    .retainAll(new HashSet<>(newSlots.clusterMap().getMovesList()));
         }
         slotMap = new SlotMap(newSlots.clusterMap(), newSlots.ownNodeId(), frozenSlots, slotMap);
         updateCoverageRestriction();
@@ -164,7 +166,7 @@ public final class ServingState {
     private void updateCoverageRestriction() {
         if (clusterDownConfig.coverage() == ClusterDownConfig.Coverage.YES
                 && !ClusterText.areAllSlotsCovered(slotMap)) {
-            restrict(SLOTS_UNCOVERED);
+            addRestrictions(SLOTS_UNCOVERED);
         } else {
             liftRestrictions(SLOTS_UNCOVERED);
         }
@@ -183,25 +185,25 @@ public final class ServingState {
     }
 
     /// Notes that this node has confirmed the keys of an atomic migration, so that it may own their slots soon.
-    public void recordConfirmedTransfer() {
-        transferConfirmedAtNs = System.nanoTime();
+    public void recordConfirmedMigration() {
+        migrationConfirmedAtNs = System.nanoTime();
     }
 
     /// Whether commands on the slots of an atomic migration should wait for the next cluster map instead of being
     /// redirected. The source may get that map first, and send its clients here.
-    public boolean isAwaitingTransferredSlots() {
-        return System.nanoTime() - transferConfirmedAtNs < Departures.MAP_DELAY_NS_MAX;
+    public boolean isAwaitingMigratedSlots() {
+        return System.nanoTime() - migrationConfirmedAtNs < Departures.MAP_PROPAGATION_NS_MAX;
     }
 
     /// Notes that a moving slot has no keys left, so that its owner may change at any moment. The slot's lock is held.
     void markMovingSlotEmpty(SlotMove move) {
-        emptiedMoves.put(move.getSlot(), move);
+        drainedMoveBySlot.put(move.getSlot(), move);
     }
 
     /// Whether a slot is moving away and was found empty, so that it must get no new key. The slot's lock is held.
     public boolean isMovingSlotEmpty(int slot) {
-        var move = slotMap.move(slot);
-        return move != null && move.equals(emptiedMoves.get(slot));
+        var move = slotMap.moveOfSlot(slot);
+        return move != null && move.equals(drainedMoveBySlot.get(slot));
     }
 
     /// Whether a node was taken out of the cluster within the last minute.

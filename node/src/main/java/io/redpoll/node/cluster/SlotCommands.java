@@ -29,26 +29,27 @@ import org.jspecify.annotations.Nullable;
 
 /// Commands that move slots key by key, and statistics for each slot.
 public final class SlotCommands implements Family {
-    private static final int DATABASE = 0;
+    private static final int DEFAULT_DATABASE = 0;
 
     private final ServingState state;
     private final SlotOwnership ownership;
     private final Keyspace keyspace;
     private final Counters counters;
-    private final BooleanSupplier showsCost;
+    private final BooleanSupplier isSlotStatsEnabled;
 
-    /// @param showsCost whether CLUSTER SLOT-STATS shows the cost of commands, which is measured only if it is shown
+    /// @param isSlotStatsEnabled whether CLUSTER SLOT-STATS shows the cost of commands, which is measured only if
+    ///     it is shown
     public SlotCommands(
             ServingState state,
             SlotOwnership ownership,
             Keyspace keyspace,
             Counters counters,
-            BooleanSupplier showsCost) {
+            BooleanSupplier isSlotStatsEnabled) {
         this.state = state;
         this.ownership = ownership;
         this.keyspace = keyspace;
         this.counters = counters;
-        this.showsCost = showsCost;
+        this.isSlotStatsEnabled = isSlotStatsEnabled;
     }
 
     @Override
@@ -79,7 +80,7 @@ public final class SlotCommands implements Family {
         var self = slots.ownNodeId();
         if (call.at(3).is("STABLE")) {
             requireNoMoreArguments(call, 4);
-            run(call, () -> ownership.cancelMove(slot));
+            proposeAndReply(call, () -> ownership.cancelMove(slot));
             return;
         }
         if (call.count() < 5) {
@@ -92,18 +93,18 @@ public final class SlotCommands implements Family {
                 throw CommandException.error("I'm not the owner of hash slot " + slot);
             }
             requireOtherMaster(slots, node);
-            run(call, () -> ownership.move(slot, self, node));
+            proposeAndReply(call, () -> ownership.beginMove(slot, self, node));
         } else if (call.at(3).is("IMPORTING")) {
             if (slots.belongsToOwnShard(slot)) {
                 throw CommandException.error("I'm already the owner of hash slot " + slot);
             }
             requireOtherMaster(slots, node);
-            run(call, () -> ownership.move(slot, node, self));
+            proposeAndReply(call, () -> ownership.beginMove(slot, node, self));
         } else if (call.at(3).is("NODE")) {
             if (slots.node(node) == null) {
                 throw CommandException.error("Unknown node " + node);
             }
-            run(call, () -> ownership.giveSlot(slot, node));
+            proposeAndReply(call, () -> ownership.transferSlot(slot, node));
         } else {
             throw invalidSetslotError();
         }
@@ -164,8 +165,8 @@ public final class SlotCommands implements Family {
     private record Figure(String name, IntToLongFunction valueOfSlot) {}
 
     private List<Figure> availableMetrics() {
-        var keys = new Figure("key-count", slot -> keyspace.keyCount(DATABASE, slot));
-        if (!showsCost.getAsBoolean()) {
+        var keys = new Figure("key-count", slot -> keyspace.keyCount(DEFAULT_DATABASE, slot));
+        if (!isSlotStatsEnabled.getAsBoolean()) {
             return List.of(keys);
         }
         var cost = counters.sumSlotCounters();
@@ -264,7 +265,7 @@ public final class SlotCommands implements Family {
         }
     }
 
-    private static void run(Call call, Supplier<ProposalReply> change) {
+    private static void proposeAndReply(Call call, Supplier<ProposalReply> change) {
         PendingOutcome.await(
                 call,
                 () -> CompletableFuture.supplyAsync(() -> refusalReason(change.get()), Thread::startVirtualThread));

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /// Who serves which slot, as of one version of the cluster map. Immutable: a new map replaces it whole.
 @SuppressWarnings("EnumOrdinal") // an index of STATES
 public final class SlotMap {
-    private static final SlotState[] STATES = SlotState.values();
+    private static final SlotState[] STATE_BY_ORDINAL = SlotState.values();
 
     /// An entry of [#slotStates] is the ordinal of a [SlotState], plus this bit if the slot is frozen.
     private static final byte FROZEN_BIT = 1 << 6;
@@ -78,13 +78,13 @@ public final class SlotMap {
         Arrays.fill(slotStates, (byte) SlotState.FOREIGN.ordinal());
         setStates(movedAwaySlots, SlotState.MOVED_AWAY);
         if (own != null) {
-            setStatesOf(own);
+            setStatesOfOwnShard(own);
         }
         slotsOf(frozenSlots).forEach(slot -> slotStates[slot] |= FROZEN_BIT);
     }
 
     /// The sentinels never give a slot two of these states, except that a migrating slot is also owned.
-    private void setStatesOf(ShardEntry own) {
+    private void setStatesOfOwnShard(ShardEntry own) {
         setStates(own.getSlotsList(), SlotState.OWNED);
         for (var move : clusterMap.getMovesList()) {
             if (move.getSource().equals(own.getId())) {
@@ -170,7 +170,7 @@ public final class SlotMap {
     }
 
     public SlotState stateOf(int slot) {
-        return STATES[slotStates[slot] & ~FROZEN_BIT];
+        return STATE_BY_ORDINAL[slotStates[slot] & ~FROZEN_BIT];
     }
 
     /// Whether the slot belongs to this node's shard.
@@ -189,7 +189,7 @@ public final class SlotMap {
     }
 
     /// Whether the slot is [SlotState#OWNED] and not frozen. This is the usual case, and takes a single read.
-    public boolean isOwnedAndStable(int slot) {
+    public boolean isOwnedAndNotFrozen(int slot) {
         return slotStates[slot] == OWNED_AND_NOT_FROZEN;
     }
 
@@ -199,7 +199,7 @@ public final class SlotMap {
     }
 
     /// The source and the target of a slot that is moving; null if it is not moving.
-    public @Nullable SlotMove move(int slot) {
+    public @Nullable SlotMove moveOfSlot(int slot) {
         return clusterMap.getMovesList().stream()
                 .filter(move -> move.getSlot() == slot)
                 .findFirst()

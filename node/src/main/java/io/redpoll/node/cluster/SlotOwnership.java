@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
 /// All calls wait for other processes.
 public final class SlotOwnership {
     /// CLUSTER commands apply to database 0 only.
-    private static final int DATABASE = 0;
+    private static final int DEFAULT_DATABASE = 0;
 
     /// The timeout for another node's answer. It may have to propose several changes.
     private static final int REPLY_TIMEOUT_SECONDS = 60;
@@ -65,11 +65,11 @@ public final class SlotOwnership {
     ///
     /// @param targetId node id
     /// @return the answer to the proposal; if it was accepted, with a map in which the target owns the slot
-    public ProposalReply giveSlot(int slot, String targetId) {
+    public ProposalReply transferSlot(int slot, String targetId) {
         var slots = state.slotMap();
         var owner = slots.shardOfSlot(slot);
         if (owner == null || owner.getMaster().equals(targetId)) {
-            return slots.move(slot) == null && owner != null
+            return slots.moveOfSlot(slot) == null && owner != null
                     ? ProposalReply.newBuilder()
                             .setAccepted(true)
                             .setMap(slots.clusterMap())
@@ -78,27 +78,27 @@ public final class SlotOwnership {
         }
         var master = slots.masterOf(owner);
         if (master == null) {
-            return refusal("The owner of hash slot " + slot + " is unknown");
+            return refusalReply("The owner of hash slot " + slot + " is unknown");
         }
         return master.getId().equals(slots.ownNodeId())
-                ? giveOwnSlot(slot, targetId)
-                : askOwnerToGiveSlot(master, slot, targetId);
+                ? transferOwnSlot(slot, targetId)
+                : askOwnerToTransferSlot(master, slot, targetId);
     }
 
-    /// Like [#giveSlot(int, String)], for a request from another node. The request is never forwarded, so that
+    /// Like [#transferSlot(int, String)], for a request from another node. The request is never forwarded, so that
     /// nodes with different maps do not forward it in a loop.
-    public ProposalReply giveSlotIfOwner(int slot, String targetId) {
+    public ProposalReply transferSlotIfOwner(int slot, String targetId) {
         var owner = state.slotMap().shardOfSlot(slot);
         return owner == null
                         || owner.getMaster().equals(targetId)
                         || owner.getMaster().equals(state.slotMap().ownNodeId())
-                ? giveSlot(slot, targetId)
-                : refusal("The owner of hash slot " + slot + " has changed, try again");
+                ? transferSlot(slot, targetId)
+                : refusalReply("The owner of hash slot " + slot + " has changed, try again");
     }
 
-    private ProposalReply askOwnerToGiveSlot(NodeEntry owner, int slot, String target) {
+    private ProposalReply askOwnerToTransferSlot(NodeEntry owner, int slot, String target) {
         try {
-            var reply = channels.call(
+            var reply = channels.callNode(
                     owner,
                     channel -> ShardGrpc.newBlockingStub(channel)
                             .withDeadlineAfter(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
@@ -106,15 +106,15 @@ public final class SlotOwnership {
                                     .setSlot(slot)
                                     .setTargetId(target)
                                     .build()));
-            return controlLink.applyMapOf(reply).join();
+            return controlLink.applyMapFromReply(reply).join();
         } catch (StatusRuntimeException unanswered) {
-            return refusal("Cannot ask " + owner.getHost() + ":" + owner.getPort()
+            return refusalReply("Cannot ask " + owner.getHost() + ":" + owner.getPort()
                     + " whether it still has keys in hash slot " + slot + ": " + PeerErrors.describe(unanswered));
         }
     }
 
-    private ProposalReply giveOwnSlot(int slot, String target) {
-        boolean wasMoving = state.slotMap().move(slot) != null;
+    private ProposalReply transferOwnSlot(int slot, String target) {
+        boolean wasMoving = state.slotMap().moveOfSlot(slot) != null;
         if (!wasMoving) {
             var begun = propose(newSlotChange(slot, Action.MOVE)
                     .setSourceId(state.slotMap().ownNodeId())
@@ -124,18 +124,18 @@ public final class SlotOwnership {
             }
         }
         var slots = state.slotMap();
-        var move = slots.move(slot);
+        var move = slots.moveOfSlot(slot);
         var own = slots.shardOfNode(slots.ownNodeId());
-        if (move == null || own == null || !slots.isMaster() || state.is(ServingState.REPLICA)) {
-            return refusal("The owner of hash slot " + slot + " has changed, try again");
+        if (move == null || own == null || !slots.isMaster() || state.hasRestriction(ServingState.REPLICA)) {
+            return refusalReply("The owner of hash slot " + slot + " has changed, try again");
         }
         long epoch = own.getEpoch(); // so that a waiting thread does not keep the shard
-        var obstacle = markIfEmpty(move);
+        var obstacle = sealSlotIfEmpty(move);
         if (obstacle != null) {
             if (!wasMoving) {
                 propose(newSlotChange(slot, Action.STABLE));
             }
-            return refusal("Can't assign hashslot " + slot + " to a different node while " + obstacle);
+            return refusalReply("Can't assign hashslot " + slot + " to a different node while " + obstacle);
         }
         return propose(newSlotChange(slot, Action.OWN)
                 .setTargetId(target)
@@ -146,13 +146,13 @@ public final class SlotOwnership {
     /// Makes an empty slot that is moving stay empty. Expired keys do not count, because they need not move.
     ///
     /// @return null on success, otherwise the reason of the failure
-    private @Nullable String markIfEmpty(SlotMove move) {
+    private @Nullable String sealSlotIfEmpty(SlotMove move) {
         int slot = move.getSlot();
         if (!keyspace.locks().tryLock(slot, LOCK_WAIT_NS_MAX)) {
             return "a command locks it. Try again.";
         }
         try {
-            if ((keyspace.keyCount(DATABASE, slot) > 0 && hasKeysLeft(slot)) || hasKeysInTransit.test(slot)) {
+            if ((keyspace.keyCount(DEFAULT_DATABASE, slot) > 0 && hasKeysLeft(slot)) || hasKeysInTransit.test(slot)) {
                 return "I still hold keys for this hash slot.";
             }
             state.markMovingSlotEmpty(move);
@@ -165,7 +165,7 @@ public final class SlotOwnership {
     private boolean hasKeysLeft(int slot) {
         var access = keyspace.openAccess();
         try {
-            access.beginCommand(DATABASE, clock.nowMs());
+            access.beginCommand(DEFAULT_DATABASE, clock.nowMs());
             return access.keys().visitKeysInSlot(slot, 1, (key, type) -> {}) > 0;
         } finally {
             access.close();
@@ -179,28 +179,28 @@ public final class SlotOwnership {
     private ProposalReply propose(SetSlot.Builder change) {
         var failure = change.getAction() == Action.STABLE
                 ? null
-                : returningSlotGuard.deleteOldCopies(change.getSlot(), change.getTargetId());
+                : returningSlotGuard.deleteStaleKeysOnMaster(change.getSlot(), change.getTargetId());
         if (failure != null) {
-            return refusal(failure);
+            return refusalReply(failure);
         }
         return controlLink.proposeAndWait(
                 Proposal.newBuilder().setSetSlot(change).build());
     }
 
-    private static ProposalReply refusal(String reason) {
+    private static ProposalReply refusalReply(String reason) {
         return ProposalReply.newBuilder().setReason(reason).build();
     }
 
     /// Cancels the move of a slot. Its owner does not change.
     ProposalReply cancelMove(int slot) {
-        return state.slotMap().move(slot) == null
+        return state.slotMap().moveOfSlot(slot) == null
                 ? ProposalReply.newBuilder().setAccepted(true).build()
                 : propose(newSlotChange(slot, Action.STABLE));
     }
 
     /// Begins to move the keys of a slot from the shard of one master to that of another.
-    ProposalReply move(int slot, String source, String target) {
-        return isMoveBetween(state.slotMap().move(slot), source, target)
+    ProposalReply beginMove(int slot, String source, String target) {
+        return isMoveBetween(state.slotMap().moveOfSlot(slot), source, target)
                 ? ProposalReply.newBuilder().setAccepted(true).build()
                 : propose(newSlotChange(slot, Action.MOVE).setSourceId(source).setTargetId(target));
     }

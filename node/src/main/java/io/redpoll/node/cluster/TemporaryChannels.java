@@ -17,20 +17,20 @@ final class TemporaryChannels {
 
     private static final int WAIT_SECONDS_MAX = 10;
 
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final Semaphore permits = new Semaphore(OPEN_CHANNELS_MAX, true);
 
-    TemporaryChannels(PeerChannels peers) {
-        this.peers = peers;
+    TemporaryChannels(PeerChannels peerChannels) {
+        this.peerChannels = peerChannels;
     }
 
     /// Runs a blocking call, and closes its channel afterwards.
     ///
     /// @throws io.grpc.StatusRuntimeException if the call fails, or if it has not got its turn in time
-    <R> R call(NodeEntry node, Function<Channel, R> call) {
+    <R> R callNode(NodeEntry node, Function<Channel, R> call) {
         awaitPermit();
         try {
-            var channel = peers.builderFor(node).build();
+            var channel = peerChannels.builderFor(node).build();
             try {
                 return call.apply(channel);
             } finally {

@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 public final class TopologyCommands implements Family {
 
     /// The heap for each slot of a change, because the owners may divide one range into many.
-    private static final int BYTES_PER_SLOT = 40;
+    private static final int HEAP_BYTES_PER_SLOT = 40;
 
     private final ServingState state;
     private final ControlLink controlLink;
@@ -73,17 +73,17 @@ public final class TopologyCommands implements Family {
     void meet(Call call) {
         requireCluster();
         var host = call.at(2).toString();
-        int port = portAt(call, 3);
+        int port = parsePortArgument(call, 3);
         if (call.count() > 4) {
-            portAt(call, 4); // there is no bus port
+            parsePortArgument(call, 4); // there is no bus port
         }
-        runBlocking(call, () -> {
+        runInBackgroundAndReply(call, () -> {
             var failure = meetService.meet(new HostAndPort(host, port).requireHostAndValidPort());
             return failure == null ? failoverReadiness.awaitSentinels() : failure;
         });
     }
 
-    private static int portAt(Call call, int index) {
+    private static int parsePortArgument(Call call, int index) {
         long port = call.longAt(index);
         if (port < 1 || port > 65535) {
             throw CommandException.error("Invalid node address specified: " + call.at(2) + ":" + call.at(3));
@@ -152,7 +152,7 @@ public final class TopologyCommands implements Family {
     void flushslots(Call call) {
         requireCluster();
         runSlotChange(call, HashSlot.COUNT, () -> {
-            var failure = returningSlotGuard.deleteAllLocalCopies("DB must be empty to perform CLUSTER FLUSHSLOTS.");
+            var failure = returningSlotGuard.deleteAllLocalStaleKeys("DB must be empty to perform CLUSTER FLUSHSLOTS.");
             var shard = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
             // A copy, so that the wait keeps no part of the map.
             var slots =
@@ -166,7 +166,7 @@ public final class TopologyCommands implements Family {
         var seen = new boolean[HashSlot.COUNT];
         for (int i = 2; i < call.count(); i++) {
             int slot = Call.parseSlot(call.at(i));
-            requireNoDuplicates(seen, slot, slot);
+            markSlotsOrRejectDuplicate(seen, slot, slot);
             slots.add(SlotRanges.range(slot, slot));
         }
         return slots;
@@ -184,13 +184,13 @@ public final class TopologyCommands implements Family {
             if (first > last) {
                 throw CommandException.error("start slot number " + first + " is greater than end slot number " + last);
             }
-            requireNoDuplicates(seen, first, last);
+            markSlotsOrRejectDuplicate(seen, first, last);
             slots.add(SlotRanges.range(first, last));
         }
         return slots;
     }
 
-    private static void requireNoDuplicates(boolean[] seen, int first, int last) {
+    private static void markSlotsOrRejectDuplicate(boolean[] seen, int first, int last) {
         for (int slot = first; slot <= last; slot++) {
             if (seen[slot]) {
                 throw CommandException.error("Slot " + slot + " specified multiple times");
@@ -208,10 +208,11 @@ public final class TopologyCommands implements Family {
     }
 
     private static void runSlotChange(Call call, int slotCount, Callable<@Nullable String> task) {
-        PendingOutcome.await(call, (long) BYTES_PER_SLOT * slotCount, () -> runOnVirtualThread(task), RespWriter::ok);
+        PendingOutcome.await(
+                call, (long) HEAP_BYTES_PER_SLOT * slotCount, () -> runOnVirtualThread(task), RespWriter::ok);
     }
 
-    private static void runBlocking(Call call, Callable<@Nullable String> task) {
+    private static void runInBackgroundAndReply(Call call, Callable<@Nullable String> task) {
         PendingOutcome.await(call, () -> runOnVirtualThread(task));
     }
 
@@ -250,9 +251,9 @@ public final class TopologyCommands implements Family {
         if (shard != null && !shard.getMaster().equals(id)) {
             throw CommandException.error("I can only replicate a master, not a replica.");
         }
-        runBlocking(call, () -> {
+        runInBackgroundAndReply(call, () -> {
             var failure = state.slotMap().isMaster()
-                    ? returningSlotGuard.deleteAllLocalCopies(
+                    ? returningSlotGuard.deleteAllLocalStaleKeys(
                             "To set a master the node must be empty and without assigned slots.")
                     : null;
             if (failure != null) {
@@ -333,7 +334,7 @@ public final class TopologyCommands implements Family {
             }
             force = true;
         }
-        if (state.slotMap().isMaster() && !(force && state.is(ServingState.REPLICA))) {
+        if (state.slotMap().isMaster() && !(force && state.hasRestriction(ServingState.REPLICA))) {
             throw CommandException.error("You should send CLUSTER FAILOVER to a replica");
         }
         boolean isForced = force;
@@ -342,7 +343,7 @@ public final class TopologyCommands implements Family {
 
     private CompletableFuture<@Nullable String> handOver(String nodeId, HandOverGoal goal, boolean force) {
         return controlLink
-                .handOver(HandOverRequest.newBuilder()
+                .handOverShard(HandOverRequest.newBuilder()
                         .setNodeId(nodeId)
                         .setGoal(goal)
                         .setForce(force)

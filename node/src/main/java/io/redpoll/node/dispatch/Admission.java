@@ -72,7 +72,7 @@ public final class Admission {
     }
 
     private static @Nullable CommandException checkRestrictions(Command command, Session session, ServingState state) {
-        if (state.is(ServingState.SCRIPT_BUSY) && !command.has(Flag.ALLOW_BUSY) && !session.isOffloaded()) {
+        if (state.hasRestriction(ServingState.SCRIPT_BUSY) && !command.has(Flag.ALLOW_BUSY) && !session.isOffloaded()) {
             return CommandException.BUSY_SCRIPT;
         }
         boolean writes = command.isWrite || isExecWithQueuedWrites(command, session);
@@ -87,31 +87,32 @@ public final class Admission {
                 return refused;
             }
         }
-        if (state.is(ServingState.NO_QUORUM)
+        if (state.hasRestriction(ServingState.NO_QUORUM)
                 && command.replyDependsOnData()
                 && session.replyDependencies().isStrict()) {
             return CommandException.NO_QUORUM;
         }
         // A node has no role while it loads its files at the start.
-        if (state.is(ServingState.REPLICA)
-                && !(state.is(ServingState.LOADING) && state.masterAddress().isEmpty())) {
+        if (state.hasRestriction(ServingState.REPLICA)
+                && !(state.hasRestriction(ServingState.LOADING)
+                        && state.masterAddress().isEmpty())) {
             var refused = checkOnReplica(command, session, state);
             if (refused != null) {
                 return refused;
             }
         }
-        if (command.has(Flag.ALLOW_BUSY) && state.is(ServingState.LONG_COMMAND)) {
+        if (command.has(Flag.ALLOW_BUSY) && state.hasRestriction(ServingState.SLOW_COMMAND_RUNNING)) {
             return null; // a load or the link to the master may wait for the script that this command kills
         }
         var transaction = command.name.equals("exec") ? session.transaction() : null;
         boolean needsFreshData =
                 !command.has(Flag.STALE) || (transaction != null && transaction.isDeniedOnStaleReplica());
-        if (state.is(ServingState.STALE) && needsFreshData) {
+        if (state.hasRestriction(ServingState.STALE_REPLICA) && needsFreshData) {
             return CommandException.MASTER_DOWN;
         }
         boolean needsLoadedData =
                 !command.has(Flag.LOADING) || (transaction != null && transaction.isDeniedWhileLoading());
-        if (state.is(ServingState.LOADING) && needsLoadedData) {
+        if (state.hasRestriction(ServingState.LOADING) && needsLoadedData) {
             return CommandException.LOADING;
         }
         return null;
@@ -149,7 +150,7 @@ public final class Admission {
         if ((!command.isWrite && !isRedirected) || state.isClusterEnabled()) {
             return null;
         }
-        if (state.is(ServingState.BETWEEN_MASTERS)) {
+        if (state.hasRestriction(ServingState.MASTER_CHANGING)) {
             return Route.RETRY_LATER;
         }
         var master = state.masterAddress();
@@ -203,7 +204,7 @@ public final class Admission {
 
     /// In strict mode, a master that is about to hand over delays reads, too.
     private static boolean areReadsPaused(int restrictions) {
-        int handOver = ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS;
+        int handOver = ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING;
         return (restrictions & (handOver | ServingState.REPLICA)) == handOver;
     }
 
@@ -224,7 +225,7 @@ public final class Admission {
             return CommandException.NO_CLUSTER_SCRIPT_IN_CLUSTER;
         }
         int restrictions = state.restrictions();
-        if ((restrictions & ServingState.STALE) != 0 && !flags.allowStale()) {
+        if ((restrictions & ServingState.STALE_REPLICA) != 0 && !flags.allowStale()) {
             return CommandException.MASTER_DOWN;
         }
         if (flags.noWrites()) {
@@ -272,7 +273,7 @@ public final class Admission {
         if (command.has(Flag.GROWS) && !hasRoom && !bounds.allowsOom()) {
             return CommandException.OUT_OF_MEMORY;
         }
-        return (restrictions & ServingState.STALE) != 0 && !command.has(Flag.STALE)
+        return (restrictions & ServingState.STALE_REPLICA) != 0 && !command.has(Flag.STALE)
                 ? CommandException.SCRIPT_ON_STALE_REPLICA
                 : null;
     }

@@ -129,7 +129,7 @@ final class BlockedClientWaker {
     /// Serves the clients that are blocked on ready keys. On entry, this thread holds either the locks of the command
     /// that made the keys ready, or no locks. On return, it may hold other locks.
     void serveReadyKeys(long nowMs) {
-        mayWrite = !state.is(ServingState.REPLICA | ServingState.LOADING);
+        mayWrite = !state.hasRestriction(ServingState.REPLICA | ServingState.LOADING);
         roundStartedAtNs = System.nanoTime();
         triedClientCount = 0;
         resumeStreamReplyTimer();
@@ -273,7 +273,8 @@ final class BlockedClientWaker {
             }
             return false;
         }
-        mayWrite = !state.is(Admission.WRITES_STOPPED_MASK) && !state.slotMap().isFrozen(selectedKey.slot());
+        mayWrite = !state.hasRestriction(Admission.WRITES_STOPPED_MASK)
+                && !state.slotMap().isFrozen(selectedKey.slot());
         return true;
     }
 

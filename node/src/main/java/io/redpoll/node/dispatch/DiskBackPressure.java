@@ -26,18 +26,18 @@ public final class DiskBackPressure {
     /// Called when [FileProgress#isCongested()] has changed.
     public synchronized void onCongestionChanged() {
         boolean isBehind = journal.file().isCongested();
-        if (isBehind == state.is(ServingState.DISK_BEHIND)) {
+        if (isBehind == state.hasRestriction(ServingState.AOF_LAGGING)) {
             return;
         }
         if (isBehind) {
-            pauses.beginPause(ServingState.DISK_BEHIND);
+            pauses.beginPause(ServingState.AOF_LAGGING);
             hasWarned = warningThrottle.tryAcquire();
             LOG.log(
                     hasWarned ? Level.WARNING : Level.FINE,
                     "The disk is too slow: {0} MB are not written yet, and clients'' writes wait for that",
                     Long.toString(journal.file().unwrittenBytes() >> 20));
         } else {
-            pauses.endPause(ServingState.DISK_BEHIND);
+            pauses.endPause(ServingState.AOF_LAGGING);
             LOG.log(hasWarned ? Level.INFO : Level.FINE, "The disk has caught up, writes continue");
         }
     }

@@ -679,7 +679,7 @@ public final class Dispatcher implements Runner, ClientLoop {
     private boolean isMemoryShort(Session session) {
         return memoryBackPressure.isMemoryShort()
                 && (session.caller() == Caller.CLIENT || session.isSlotMigration())
-                && !state.is(ServingState.REPLICA);
+                && !state.hasRestriction(ServingState.REPLICA);
     }
 
     /// Runs a handler with the locks held, then records what it changed.

@@ -136,8 +136,8 @@ final class DispatcherServices implements DispatchControl {
             dispatcher.refreshTimeAfterLocking();
         }
         int delayingRestrictions = bounds.isReadOnly()
-                ? ServingState.BETWEEN_MASTERS
-                : ServingState.ANY_WRITE_PAUSE | ServingState.BETWEEN_MASTERS;
+                ? ServingState.MASTER_CHANGING
+                : ServingState.ANY_WRITE_PAUSE | ServingState.MASTER_CHANGING;
         if ((state.restrictions() & delayingRestrictions) != 0 && !isTransaction) {
             heldSlots.release();
             throw Route.RETRY_LATER;

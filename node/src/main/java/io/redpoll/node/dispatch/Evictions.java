@@ -36,7 +36,7 @@ public final class Evictions {
     private boolean runEviction(BooleanSupplier eviction) {
         evictionLock.readLock().lock();
         try {
-            if (state.is(ServingState.REPLICA | ServingState.ANY_WRITE_PAUSE | ServingState.DISK_FULL)) {
+            if (state.hasRestriction(ServingState.REPLICA | ServingState.ANY_WRITE_PAUSE | ServingState.DISK_FULL)) {
                 return true;
             }
             long beganNs = System.nanoTime();

@@ -89,15 +89,15 @@ public final class LongCommands {
     private void updateRestrictions() {
         isAnyRunning = !runningCommands.isEmpty();
         if (isAnyRunning) {
-            state.restrict(ServingState.LONG_COMMAND);
+            state.addRestrictions(ServingState.SLOW_COMMAND_RUNNING);
         } else {
-            state.liftRestrictions(ServingState.LONG_COMMAND);
+            state.liftRestrictions(ServingState.SLOW_COMMAND_RUNNING);
         }
         areAllSlotsHeld = runningCommands.stream().anyMatch(command -> command.holdsAllSlots);
         overdueCount = (int)
                 runningCommands.stream().filter(command -> command.isOverdue).count();
         if (runningCommands.stream().anyMatch(command -> command.isOverdue && command.holdsAllSlots)) {
-            state.restrict(ServingState.SCRIPT_BUSY);
+            state.addRestrictions(ServingState.SCRIPT_BUSY);
         } else {
             state.liftRestrictions(ServingState.SCRIPT_BUSY);
         }

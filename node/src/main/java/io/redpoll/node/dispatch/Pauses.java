@@ -15,20 +15,20 @@ import java.util.function.IntPredicate;
 /// Sessions whose commands are held back. Safe for any thread. These commands wait:
 ///
 /// - writes, while a hand-over lets a replica catch up ([ServingState#PAUSED_FOR_HAND_OVER]);
-/// - commands on the shard's keys, while its master is unknown ([ServingState#BETWEEN_MASTERS]);
+/// - commands on the shard's keys, while its master is unknown ([ServingState#MASTER_CHANGING]);
 /// - writes or all commands, during CLIENT PAUSE ([ServingState#WRITES_PAUSED], [ServingState#ALL_PAUSED]);
-/// - commands on keys that a slow command has locked ([ServingState#LONG_COMMAND]);
+/// - commands on keys that a slow command has locked ([ServingState#SLOW_COMMAND_RUNNING]);
 /// - writes, while the process is shutting down ([ServingState#SHUTTING_DOWN]);
-/// - writes, while the disk is far behind ([ServingState#DISK_BEHIND]);
+/// - writes, while the disk is far behind ([ServingState#AOF_LAGGING]);
 /// - commands on slots that other nodes are taking over ([ServingState#SLOTS_FROZEN]).
 public final class Pauses {
     private static final int CLIENT_PAUSE_MASK = ServingState.WRITES_PAUSED | ServingState.ALL_PAUSED;
-    private static final int HAND_OVER_PAUSE_MASK = ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS;
+    private static final int HAND_OVER_PAUSE_MASK = ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING;
     private static final int ANY_PAUSE_MASK = HAND_OVER_PAUSE_MASK
             | CLIENT_PAUSE_MASK
-            | ServingState.LONG_COMMAND
+            | ServingState.SLOW_COMMAND_RUNNING
             | ServingState.SHUTTING_DOWN
-            | ServingState.DISK_BEHIND
+            | ServingState.AOF_LAGGING
             | ServingState.SLOTS_FROZEN;
 
     /// How long worker threads wait for an event loop to run a command that was woken.
@@ -88,10 +88,10 @@ public final class Pauses {
 
             @Override
             public boolean endsOnHalfClose() {
-                return slot == Frame.NO_SLOT && state.is(CLIENT_PAUSE_MASK | HAND_OVER_PAUSE_MASK);
+                return slot == Frame.NO_SLOT && state.hasRestriction(CLIENT_PAUSE_MASK | HAND_OVER_PAUSE_MASK);
             }
         });
-        if (wakeUpCount.get() != wakeUpsBefore || !state.is(ANY_PAUSE_MASK)) {
+        if (wakeUpCount.get() != wakeUpsBefore || !state.hasRestriction(ANY_PAUSE_MASK)) {
             wake(session, slot);
             awaitedSlotBySession.remove(session);
         } else if (slot != Frame.NO_SLOT) {
@@ -108,12 +108,12 @@ public final class Pauses {
 
     /// Begins to hold commands back. To wait for the commands in progress, lock and unlock each slot afterwards.
     public void beginPause(int restriction) {
-        state.restrict(restriction);
+        state.addRestrictions(restriction);
     }
 
     /// Lets the sessions continue. If another restriction still applies to a session, it waits again.
     public void endPause(int restriction) {
-        if (state.is(restriction)) {
+        if (state.hasRestriction(restriction)) {
             state.liftRestrictions(restriction);
             wakeAll();
             onRestrictionLifted.run();
@@ -130,7 +130,7 @@ public final class Pauses {
             clientPauseStartedAtNs = nowNs;
             clientPauseMs = durationMs;
         }
-        state.restrict(pausesAllCommands ? CLIENT_PAUSE_MASK : ServingState.WRITES_PAUSED);
+        state.addRestrictions(pausesAllCommands ? CLIENT_PAUSE_MASK : ServingState.WRITES_PAUSED);
     }
 
     /// Ends a CLIENT PAUSE if it has timed out.
@@ -161,7 +161,7 @@ public final class Pauses {
     /// @return false if the wait timed out
     public synchronized boolean awaitHandOverEnd(long time, TimeUnit unit) throws InterruptedException {
         long deadline = System.nanoTime() + unit.toNanos(time);
-        while (state.is(HAND_OVER_PAUSE_MASK)) {
+        while (state.hasRestriction(HAND_OVER_PAUSE_MASK)) {
             long left = deadline - System.nanoTime();
             if (left <= 0) {
                 return false;

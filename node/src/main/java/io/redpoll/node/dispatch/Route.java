@@ -71,7 +71,7 @@ final class Route {
                 return down;
             }
         }
-        if (slots.isOwnedAndStable(slot) || belongsToThisShard(slot, command, session, slots)) {
+        if (slots.isOwnedAndNotFrozen(slot) || belongsToThisShard(slot, command, session, slots)) {
             boolean isReplica = slots.isReplica() || (restrictions & ServingState.REPLICA) != 0;
             return isReplica ? checkOnReplica(restrictions, slot, command, session, state, slots) : null;
         }
@@ -108,7 +108,7 @@ final class Route {
         if (suitsReplicas && !slots.isMaster()) {
             return null;
         }
-        if ((restrictions & ServingState.BETWEEN_MASTERS) != 0) {
+        if ((restrictions & ServingState.MASTER_CHANGING) != 0) {
             return RETRY_LATER;
         }
         return redirectOrWait(slot, command, session, state, slots);
@@ -145,7 +145,9 @@ final class Route {
 
     /// The outcome of a command that needs a frozen slot.
     static CommandException frozenSlotOutcome(int restrictions) {
-        return (restrictions & ServingState.SLOTS_IN_DOUBT) == 0 ? RETRY_LATER : CommandException.SLOT_OWNER_UNKNOWN;
+        return (restrictions & ServingState.SLOT_OWNER_UNKNOWN) == 0
+                ? RETRY_LATER
+                : CommandException.SLOT_OWNER_UNKNOWN;
     }
 
     /// A client that has waited goes back to the owner when the slot begins to move here. Its redirect may be from
@@ -167,7 +169,7 @@ final class Route {
     /// A script cannot wait, because it may have written already.
     private static boolean shouldAwaitSlotMigration(int slot, Session session, SlotMap slots, ServingState state) {
         return slots.stateOf(slot) == SlotState.IMPORTING_ATOMICALLY
-                && state.isAwaitingTransferredSlots()
+                && state.isAwaitingMigratedSlots()
                 && session.caller() == Caller.CLIENT;
     }
 
@@ -253,13 +255,13 @@ final class Route {
         if (session.caller() == Caller.MASTER) {
             return (restrictions & ServingState.ANY_WRITE_PAUSE) == 0 ? null : RETRY_LATER;
         }
-        int others =
-                restrictions & ~ServingState.LONG_COMMAND; // a command that loads a library is a long command itself
+        int others = restrictions
+                & ~ServingState.SLOW_COMMAND_RUNNING; // a command that loads a library is a long command itself
         if (others == (ServingState.CLUSTER_MODE | ServingState.REPLICA)
                 && isFunctionCommandOnNewNode(command, state, journal)) {
             return null;
         }
-        if ((restrictions & (ServingState.ANY_WRITE_PAUSE | ServingState.BETWEEN_MASTERS)) != 0) {
+        if ((restrictions & (ServingState.ANY_WRITE_PAUSE | ServingState.MASTER_CHANGING)) != 0) {
             return RETRY_LATER;
         }
         if ((restrictions & ServingState.REPLICA) == 0) {
@@ -286,7 +288,7 @@ final class Route {
 
     private static @Nullable CommandException askRedirect(
             int slot, Session session, ServingState state, SlotMap slots) {
-        var move = slots.move(slot);
+        var move = slots.moveOfSlot(slot);
         var target = move == null ? null : slots.shard(move.getTarget());
         var master = target == null ? null : slots.masterOf(target);
         return master == null ? null : CommandException.ask(slot, state.redirectAddress(master, session));

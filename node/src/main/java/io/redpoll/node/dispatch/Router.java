@@ -145,7 +145,7 @@ final class Router {
     /// key.
     void requireNoFrozenSlots() {
         int restrictions = state.restrictions();
-        if ((restrictions & (ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) != 0) {
+        if ((restrictions & (ServingState.SLOTS_FROZEN | ServingState.SLOT_OWNER_UNKNOWN)) != 0) {
             heldSlots.release();
             throw Route.frozenSlotOutcome(restrictions);
         }
@@ -182,8 +182,8 @@ final class Router {
         }
         var slots = state.slotMap();
         return slots.instanceId() != batchSlotMapId
-                || !slots.isOwnedAndStable(slot)
-                || (state.is(ServingState.REPLICA) && slots.isMaster());
+                || !slots.isOwnedAndNotFrozen(slot)
+                || (state.hasRestriction(ServingState.REPLICA) && slots.isMaster());
     }
 
     /// Routes a command again with its slot locked. If the slot's keys are moving, the route depends on which keys are

@@ -261,9 +261,9 @@ final class ScriptDispatcher implements ScriptCalls {
 
     /// Whoever stops writes waits only for commands that hold a lock, and a script without keys begins with none.
     private void checkWritesAfterFirstLock() {
-        if (state.is(ServingState.REPLICA)) {
+        if (state.hasRestriction(ServingState.REPLICA)) {
             writeRefusalError = CommandException.READ_ONLY;
-        } else if (state.is(Admission.WRITES_STOPPED_MASK | ServingState.BETWEEN_MASTERS)) {
+        } else if (state.hasRestriction(Admission.WRITES_STOPPED_MASK | ServingState.MASTER_CHANGING)) {
             writeRefusalError = CommandException.SCRIPT_WRITES_STOPPED;
         }
     }
@@ -339,7 +339,7 @@ final class ScriptDispatcher implements ScriptCalls {
             throw CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
         }
         access.setHoldsAllLocks(true); // until the script ends
-        if (state.is(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT)) {
+        if (state.hasRestriction(ServingState.SLOTS_FROZEN | ServingState.SLOT_OWNER_UNKNOWN)) {
             writeRefusalError = CommandException.SCRIPT_UNDECLARED_KEY_LOCKED;
             throw writeRefusalError; // another node may have the final copy of some keys
         }

@@ -226,7 +226,7 @@ final class TransactionDispatcher {
             sessionWatches.addWatchedSlots(transaction.watchingTransaction());
             heldSlots.lockAddedSlots();
         }
-        if (mayReplicate && state.is(ServingState.ANY_WRITE_PAUSE)) {
+        if (mayReplicate && state.hasRestriction(ServingState.ANY_WRITE_PAUSE)) {
             // As for a write: the thread that stops writes takes and releases each lock afterwards.
             throw Route.RETRY_LATER;
         }

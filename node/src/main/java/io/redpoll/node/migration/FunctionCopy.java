@@ -39,7 +39,7 @@ final class FunctionCopy {
             throws InterruptedException {
         byte[] command;
         try {
-            command = command(internalClients);
+            command = buildRestoreCommand(internalClients);
         } catch (TooManyClientsException e) {
             return ErrorText.of(e);
         }
@@ -69,7 +69,7 @@ final class FunctionCopy {
 
     /// Builds a FUNCTION RESTORE command from the reply to FUNCTION DUMP. It uses REPLACE, because an earlier attempt
     /// may have sent the same libraries.
-    private static byte[] command(InternalClients internalClients)
+    private static byte[] buildRestoreCommand(InternalClients internalClients)
             throws TooManyClientsException, InterruptedException {
         var command = new RespWriter(UnpooledByteBufAllocator.DEFAULT);
         try (var client = internalClients.open()) {

@@ -41,11 +41,11 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Connections are kept for ten seconds after their last use, as in Redis. Safe for any thread; blocks.
 public final class KeyMigrator implements AutoCloseable {
-    private static final long IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long CONNECTION_IDLE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
     private static final long IDLE_CONNECTIONS_MAX = 64;
     private static final long TRANSIT_POLL_MS = 5;
-    private static final int GROUP_KEYS_MAX = 1000;
-    private static final int GROUP_BYTES_MAX = 16 << 20;
+    private static final int KEYS_PER_BATCH_MAX = 1000;
+    private static final int BYTES_PER_BATCH_MAX = 16 << 20;
 
     /// How often a group is sent. Writes wait from the second time on, but a script's undeclared keys can still
     /// change.
@@ -53,12 +53,12 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// The longest timeout while writes wait, besides twice the time of the first attempt. The target may itself be
     /// waiting for these keys: it can be this node.
-    private static final long FROZEN_TIMEOUT_MS = 10_000;
+    private static final long WRITES_BLOCKED_TIMEOUT_MS = 10_000;
 
     /// Such a value can always move, so that stalled migrations do not stop all others.
     private static final int SMALL_PAYLOAD_BYTES_MAX = 64 << 10;
 
-    private static final String MASTER_MAY_HAVE_CHANGED = "TRYAGAIN The master may have changed during the migration";
+    private static final String MASTER_CHANGED_ERROR = "TRYAGAIN The master may have changed during the migration";
 
     /// The memory of the values that all migrations are sending.
     private static final AtomicLong TOTAL_PAYLOAD_BYTES = new AtomicLong();
@@ -113,7 +113,7 @@ public final class KeyMigrator implements AutoCloseable {
 
         /// Whether the other server may have a copy although it has not said so: its reply is missing, or the
         /// copy could not be deleted.
-        boolean isUnconfirmed;
+        boolean mayExistAtTarget;
 
         /// Whether this migration has the key in transit, and must end that.
         boolean isInTransit;
@@ -124,7 +124,7 @@ public final class KeyMigrator implements AutoCloseable {
 
         /// Gives up the copy on the other server, if there is one. In a moving slot, [KeysInDoubt] deletes it.
         void abandonTargetCopy() {
-            isUnconfirmed |= isAcceptedByTarget;
+            mayExistAtTarget |= isAcceptedByTarget;
             isAcceptedByTarget = false;
         }
 
@@ -144,24 +144,24 @@ public final class KeyMigrator implements AutoCloseable {
         final List<byte[]> keysInDoubt = new ArrayList<>();
 
         /// See [ServingState#masterGeneration()]; as it was when the migration began.
-        final long masterPeriod;
+        final long masterGeneration;
 
         /// In a cluster, the slot of all keys.
         final int slot;
 
         /// Whether this node's shard owned the slot when the migration began.
-        final boolean wasOwnSlot;
+        final boolean wasSlotOwnedAtStart;
 
-        int doneCount;
+        int processedKeyCount;
         boolean anyKeyExisted;
 
         @Nullable
         String error;
 
         Progress(List<byte[]> keys, ServingState state) {
-            masterPeriod = state.masterGeneration();
+            masterGeneration = state.masterGeneration();
             slot = HashSlot.of(keys.getFirst());
-            wasOwnSlot = state.slotMap().belongsToOwnShard(slot);
+            wasSlotOwnedAtStart = state.slotMap().belongsToOwnShard(slot);
             items = keys.stream().map(Item::new).toList();
         }
     }
@@ -185,8 +185,8 @@ public final class KeyMigrator implements AutoCloseable {
     private final TlsContext tls;
     private final ScheduledExecutorService timer;
     private final Map<HostAndPort, MigrationTarget> idleConnections = new ConcurrentHashMap<>();
-    private final HeapAccount idleConnectionHeap = HeapBudget.MIGRATIONS.openAccount(
-            Math.min(IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES, HeapBudget.MIGRATIONS.bytesMax() / 4));
+    private final HeapAccount idleConnectionHeap = HeapBudget.MIGRATIONS.openAccount(Math.min(
+            IDLE_CONNECTIONS_MAX * MigrationTarget.HEAP_BYTES_PER_CONNECTION, HeapBudget.MIGRATIONS.bytesMax() / 4));
 
     /// @param tls for connections to other servers
     public KeyMigrator(
@@ -204,7 +204,7 @@ public final class KeyMigrator implements AutoCloseable {
         this.timer = timer;
     }
 
-    Outcome run(MigrateOptions options) {
+    Outcome migrate(MigrateOptions options) {
         InternalClient client;
         try {
             client = internalClients.open();
@@ -212,7 +212,7 @@ public final class KeyMigrator implements AutoCloseable {
             return new Outcome("ERR " + ErrorText.of(e), false, 0);
         }
         try (client) {
-            return run(options, client);
+            return migrate(options, client);
         } catch (Refused e) {
             return failedOutcome(client, e.errorReply);
         } catch (InterruptedException e) {
@@ -221,13 +221,13 @@ public final class KeyMigrator implements AutoCloseable {
         }
     }
 
-    private Outcome run(MigrateOptions options, InternalClient client) throws Refused, InterruptedException {
+    private Outcome migrate(MigrateOptions options, InternalClient client) throws Refused, InterruptedException {
         var progress = new Progress(options.keys(), servingState);
         var idleConnection = idleConnections.remove(options.target());
         if (idleConnection != null) {
-            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES);
+            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
             try {
-                return run(options, client, idleConnection, progress);
+                return migrateOverConnection(options, client, idleConnection, progress);
             } catch (SocketTimeoutException e) {
                 return failedOutcome(client, ioErrorReply(idleConnection));
             } catch (IOException e) {
@@ -243,14 +243,15 @@ public final class KeyMigrator implements AutoCloseable {
             return failedOutcome(client, "IOERR error or timeout writing to target instance");
         }
         try {
-            return run(options, client, target, progress);
+            return migrateOverConnection(options, client, target, progress);
         } catch (IOException e) {
             return failedOutcome(client, ioErrorReply(target));
         }
     }
 
     private static String ioErrorReply(MigrationTarget target) {
-        return "IOERR error or timeout " + (target.isReading() ? "reading to" : "writing to") + " target instance";
+        return "IOERR error or timeout " + (target.wasLastOperationRead() ? "reading to" : "writing to")
+                + " target instance";
     }
 
     private static Outcome failedOutcome(InternalClient client, String error) {
@@ -259,18 +260,21 @@ public final class KeyMigrator implements AutoCloseable {
 
     /// Moves the keys over this connection. Afterwards the connection is kept for reuse, or closed if there was an
     /// exception. If keys are in doubt, [KeysInDoubt] takes it over.
-    private Outcome run(MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
+    private Outcome migrateOverConnection(
+            MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
             throws IOException, Refused, InterruptedException {
         String refused;
         boolean isUsable = false;
         try {
             target.setTimeoutMs(options.timeoutMs());
             refused = sendHandshake(options, target);
-            while (refused == null && progress.keysInDoubt.isEmpty() && progress.doneCount < progress.items.size()) {
-                moveGroup(options, client, target, progress);
+            while (refused == null
+                    && progress.keysInDoubt.isEmpty()
+                    && progress.processedKeyCount < progress.items.size()) {
+                migrateBatch(options, client, target, progress);
             }
-            if (refused == null && progress.error == null && progress.doneCount < progress.items.size()) {
-                refused = MASTER_MAY_HAVE_CHANGED; // a key in doubt has ended the migration
+            if (refused == null && progress.error == null && progress.processedKeyCount < progress.items.size()) {
+                refused = MASTER_CHANGED_ERROR; // a key in doubt has ended the migration
             }
             isUsable = true;
         } finally {
@@ -288,39 +292,39 @@ public final class KeyMigrator implements AutoCloseable {
     }
 
     private void keepConnectionForReuse(HostAndPort address, MigrationTarget target) {
-        if (!idleConnectionHeap.tryCharge(MigrationTarget.HEAP_BYTES)) {
+        if (!idleConnectionHeap.tryCharge(MigrationTarget.HEAP_BYTES_PER_CONNECTION)) {
             target.close();
             return;
         }
         target.markUsed();
         idleConnections.merge(address, target, (before, now) -> {
             before.close();
-            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES);
+            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
             return now;
         });
     }
 
-    private void moveGroup(MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
+    private void migrateBatch(MigrateOptions options, InternalClient client, MigrationTarget target, Progress progress)
             throws IOException, Refused, InterruptedException {
-        awaitBeginTransit(options, progress.items.get(progress.doneCount));
-        int end = progress.doneCount + 1;
+        awaitMarkInTransit(options, progress.items.get(progress.processedKeyCount));
+        int end = progress.processedKeyCount + 1;
         try {
             long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
             runLocalCommand(client, options.database(), UNWATCH);
-            long bytes = watchAndRead(client, options, progress.items.get(progress.doneCount), 0);
-            while (bytes < GROUP_BYTES_MAX
+            long bytes = watchAndDumpKey(client, options, progress.items.get(progress.processedKeyCount), 0);
+            while (bytes < BYTES_PER_BATCH_MAX
                     && isWithinPayloadLimit(TOTAL_PAYLOAD_BYTES.get())
                     && bytes <= MemoryCeiling.PROCESS.availableBytes()
                     && end < progress.items.size()
-                    && end < progress.doneCount + GROUP_KEYS_MAX
-                    && begin(options, progress.items.get(end))) {
-                bytes = watchAndRead(client, options, progress.items.get(end++), bytes);
+                    && end < progress.processedKeyCount + KEYS_PER_BATCH_MAX
+                    && tryMarkInTransit(options, progress.items.get(end))) {
+                bytes = watchAndDumpKey(client, options, progress.items.get(end++), bytes);
             }
-            var group = progress.items.subList(progress.doneCount, end);
+            var group = progress.items.subList(progress.processedKeyCount, end);
             long beganNs = System.nanoTime();
             var changed = sendAndDeleteUnchanged(options, client, target, group, progress);
             long firstAttemptMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-            target.setTimeoutMs(Math.min(options.timeoutMs(), FROZEN_TIMEOUT_MS + 2 * firstAttemptMs));
+            target.setTimeoutMs(Math.min(options.timeoutMs(), WRITES_BLOCKED_TIMEOUT_MS + 2 * firstAttemptMs));
             for (int attempt = 2; !changed.isEmpty(); attempt++) {
                 group.forEach(Item::releasePayload);
                 if (attempt > ATTEMPTS_MAX || System.nanoTime() - deadline > 0) {
@@ -337,23 +341,25 @@ public final class KeyMigrator implements AutoCloseable {
                 }
             }
         } catch (Refused e) {
-            progress.items.subList(progress.doneCount, end).forEach(Item::releasePayload); // the target may stall
-            rollBackCopies(options, target, progress.items.subList(progress.doneCount, end), progress);
+            progress.items
+                    .subList(progress.processedKeyCount, end)
+                    .forEach(Item::releasePayload); // the target may stall
+            rollBackCopies(options, target, progress.items.subList(progress.processedKeyCount, end), progress);
             throw e;
         } finally {
-            for (var item : progress.items.subList(progress.doneCount, end)) {
+            for (var item : progress.items.subList(progress.processedKeyCount, end)) {
                 endAttempt(options, item);
                 if (item.isInTransit && !options.isCopy() && keysInDoubt.addIfSlotIsLeaving(item.key)) {
                     progress.keysInDoubt.add(item.key);
                     item.isAcceptedByTarget = false;
-                    item.isUnconfirmed = false;
+                    item.mayExistAtTarget = false;
                     item.isInTransit = false;
                 } else {
-                    endTransit(options, item);
+                    unmarkInTransit(options, item);
                 }
             }
         }
-        progress.doneCount = end;
+        progress.processedKeyCount = end;
         target.setTimeoutMs(options.timeoutMs());
     }
 
@@ -372,7 +378,7 @@ public final class KeyMigrator implements AutoCloseable {
             return List.of();
         }
         if (mayHaveNewOwner(progress)) { // another attempt could overwrite newer values
-            throw new Refused(MASTER_MAY_HAVE_CHANGED);
+            throw new Refused(MASTER_CHANGED_ERROR);
         }
         return sent;
     }
@@ -384,15 +390,15 @@ public final class KeyMigrator implements AutoCloseable {
         long bytes = 0;
         for (var item : items) {
             keysInTransit.freeze(options.database(), item.key);
-            bytes = watchAndRead(client, options, item, bytes);
+            bytes = watchAndDumpKey(client, options, item, bytes);
         }
     }
 
     /// Waits while another MIGRATE is sending the first key of this group. This cannot deadlock, because no other key
     /// is held while waiting: a group ends before any further key that another MIGRATE is sending.
-    private void awaitBeginTransit(MigrateOptions options, Item first) throws IOException, InterruptedException {
+    private void awaitMarkInTransit(MigrateOptions options, Item first) throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
-        while (!begin(options, first)) {
+        while (!tryMarkInTransit(options, first)) {
             if (System.nanoTime() - deadline > 0) {
                 throw new SocketTimeoutException("another client is moving the key");
             }
@@ -400,7 +406,7 @@ public final class KeyMigrator implements AutoCloseable {
         }
     }
 
-    private boolean begin(MigrateOptions options, Item item) {
+    private boolean tryMarkInTransit(MigrateOptions options, Item item) {
         item.isInTransit = keysInTransit.add(options.database(), item.key);
         return item.isInTransit;
     }
@@ -412,12 +418,12 @@ public final class KeyMigrator implements AutoCloseable {
         if (item.isInTransit) {
             keysInTransit.unfreeze(options.database(), item.key);
         }
-        if (!item.isAcceptedByTarget && !item.isUnconfirmed) {
-            endTransit(options, item);
+        if (!item.isAcceptedByTarget && !item.mayExistAtTarget) {
+            unmarkInTransit(options, item);
         }
     }
 
-    private void endTransit(MigrateOptions options, Item item) {
+    private void unmarkInTransit(MigrateOptions options, Item item) {
         if (item.isInTransit) {
             item.isInTransit = false;
             keysInTransit.remove(options.database(), item.key);
@@ -438,7 +444,7 @@ public final class KeyMigrator implements AutoCloseable {
         }
         String error = null;
         for (int i = 0; i < replies; i++) {
-            error = firstError(error, target.readReply());
+            error = keepFirstError(error, target.readReply());
         }
         target.setSelectedDatabase(error == null ? options.targetDatabase() : MigrationTarget.UNKNOWN_DATABASE);
         return error;
@@ -448,7 +454,7 @@ public final class KeyMigrator implements AutoCloseable {
     ///
     /// @param groupBytes the memory of the values that this migration holds already
     /// @return that memory with the copy of this value
-    private static long watchAndRead(InternalClient client, MigrateOptions options, Item item, long groupBytes)
+    private static long watchAndDumpKey(InternalClient client, MigrateOptions options, Item item, long groupBytes)
             throws Refused, InterruptedException {
         item.releasePayload();
         runLocalCommand(client, options.database(), WATCH, item.key);
@@ -478,15 +484,15 @@ public final class KeyMigrator implements AutoCloseable {
             MigrateOptions options, MigrationTarget target, List<Item> items, Progress progress) throws IOException {
         for (var item : items) {
             if (item.payload != null) {
-                item.isUnconfirmed = true;
+                item.mayExistAtTarget = true;
                 sendRestore(options, item, item.payload, target);
             }
         }
         String error = null;
         var outdatedCopies = new ArrayList<Item>();
         for (var item : items) {
-            var refused = item.payload == null ? null : firstError(null, target.readReply());
-            item.isUnconfirmed = false;
+            var refused = item.payload == null ? null : keepFirstError(null, target.readReply());
+            item.mayExistAtTarget = false;
             error = error == null ? refused : error;
             if (item.payload != null && refused == null) {
                 item.isAcceptedByTarget = true;
@@ -519,7 +525,7 @@ public final class KeyMigrator implements AutoCloseable {
             copies.forEach(Item::abandonTargetCopy);
             return null;
         }
-        boolean isCluster = servingState.is(ServingState.CLUSTER_MODE);
+        boolean isCluster = servingState.hasRestriction(ServingState.CLUSTER_MODE);
         for (var item : copies) {
             if (isCluster) {
                 target.send(List.of(ASKING));
@@ -532,8 +538,8 @@ public final class KeyMigrator implements AutoCloseable {
                 target.readReply(); // an error if the other server is in no cluster, which does not matter
             }
             var reply = target.readReply();
-            error = firstError(error, reply);
-            item.isUnconfirmed = reply.startsWith("-");
+            error = keepFirstError(error, reply);
+            item.mayExistAtTarget = reply.startsWith("-");
             item.isAcceptedByTarget = false;
         }
         return error;
@@ -542,14 +548,15 @@ public final class KeyMigrator implements AutoCloseable {
     /// Whether another master or a migration of the whole slot may have moved the same keys since this migration
     /// began. The other server may then have the only copies.
     private boolean mayHaveNewOwner(Progress progress) {
-        return servingState.masterGeneration() != progress.masterPeriod
-                || (progress.wasOwnSlot && !servingState.slotMap().isServed(progress.slot))
-                || servingState.is(ServingState.REPLICA | ServingState.LEASE_EXPIRED | ServingState.NO_QUORUM);
+        return servingState.masterGeneration() != progress.masterGeneration
+                || (progress.wasSlotOwnedAtStart && !servingState.slotMap().isServed(progress.slot))
+                || servingState.hasRestriction(
+                        ServingState.REPLICA | ServingState.LEASE_EXPIRED | ServingState.NO_QUORUM);
     }
 
     private void sendRestore(MigrateOptions options, Item item, ByteBuf payload, MigrationTarget target)
             throws IOException {
-        boolean isCluster = servingState.is(ServingState.CLUSTER_MODE);
+        boolean isCluster = servingState.hasRestriction(ServingState.CLUSTER_MODE);
         var before = List.of(
                 isCluster ? RESTORE_ASKING : RESTORE,
                 item.key,
@@ -568,7 +575,7 @@ public final class KeyMigrator implements AutoCloseable {
         return !isNil(reply);
     }
 
-    private static @Nullable String firstError(@Nullable String error, String reply) {
+    private static @Nullable String keepFirstError(@Nullable String error, String reply) {
         if (error != null || !reply.startsWith("-")) {
             return error;
         }
@@ -603,7 +610,7 @@ public final class KeyMigrator implements AutoCloseable {
     public void closeIdleConnections() {
         long now = System.nanoTime();
         idleConnections.forEach((address, target) -> {
-            if (now - target.lastUsedAtNs() > IDLE_NS_MAX) {
+            if (now - target.lastUsedAtNs() > CONNECTION_IDLE_NS_MAX) {
                 closeIfIdle(address, target);
             }
         });
@@ -612,7 +619,7 @@ public final class KeyMigrator implements AutoCloseable {
     private void closeIfIdle(HostAndPort address, MigrationTarget target) {
         if (idleConnections.remove(address, target)) {
             target.close();
-            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES);
+            idleConnectionHeap.release(MigrationTarget.HEAP_BYTES_PER_CONNECTION);
         }
     }
 

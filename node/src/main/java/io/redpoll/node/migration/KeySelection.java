@@ -18,14 +18,14 @@ final class KeySelection implements SnapshotSink {
 
     private static final int SMALL_VALUE_BYTES_MAX = 1 << 20;
 
-    private final long hashMin;
+    private final long keyHashMin;
     private final MigrationBuffer buffer;
     private final List<byte[]> postponedKeys = new ArrayList<>();
     private final List<byte[]> largeKeys = new ArrayList<>();
 
-    /// @param hashMin keys with a lower hash, unsigned, are skipped, because they were selected before
-    KeySelection(long hashMin, MigrationBuffer buffer) {
-        this.hashMin = hashMin;
+    /// @param keyHashMin keys with a lower hash, unsigned, are skipped, because they were selected before
+    KeySelection(long keyHashMin, MigrationBuffer buffer) {
+        this.keyHashMin = keyHashMin;
         this.buffer = buffer;
     }
 
@@ -44,7 +44,7 @@ final class KeySelection implements SnapshotSink {
     }
 
     private boolean isNotYetSelected(Slice key) {
-        return hashMin == 0 || Long.compareUnsigned(key.hash(), hashMin) >= 0;
+        return keyHashMin == 0 || Long.compareUnsigned(key.hash(), keyHashMin) >= 0;
     }
 
     private boolean omitIfNeeded(Slice key, boolean isLarge) {

@@ -68,7 +68,7 @@ final class KeysInDoubt implements AutoCloseable {
     /// @param connection the connection over which they were sent; this object closes it
     void deleteCopiesInBackground(List<byte[]> keys, MigrationTarget connection) {
         var move = outgoingMoveOf(HashSlot.of(keys.getFirst()));
-        long bytes = MigrationTarget.HEAP_BYTES
+        long bytes = MigrationTarget.HEAP_BYTES_PER_CONNECTION
                 + keys.stream()
                         .mapToLong(key -> KEY_OVERHEAD_BYTES + 2L * key.length)
                         .sum();
@@ -90,7 +90,7 @@ final class KeysInDoubt implements AutoCloseable {
     private void deleteCopiesUntilDone(SlotMove move, List<byte[]> keys, MigrationTarget connection)
             throws InterruptedException {
         var receiver = targetMasterOf(move);
-        while (isStillTarget(receiver, move) && !connection.awaitPeerClose(CHECK_INTERVAL_MS)) {
+        while (isStillMigrationTarget(receiver, move) && !connection.awaitPeerClose(CHECK_INTERVAL_MS)) {
             Thread.sleep(1); // a server that keeps sending would otherwise keep the carrier of this virtual thread
         }
         boolean isLogged = false;
@@ -130,7 +130,7 @@ final class KeysInDoubt implements AutoCloseable {
                             .setSourceEpoch(source.getEpoch())
                             .addAllKeys(keys.stream().map(ByteString::copyFrom).toList())
                             .build());
-            while (isStillTarget(target, move)) {
+            while (isStillMigrationTarget(target, move)) {
                 try {
                     return reply.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS).getRefusal();
                 } catch (TimeoutException silent) {
@@ -145,7 +145,7 @@ final class KeysInDoubt implements AutoCloseable {
         }
     }
 
-    private boolean isStillTarget(@Nullable NodeEntry node, SlotMove move) {
+    private boolean isStillMigrationTarget(@Nullable NodeEntry node, SlotMove move) {
         var now = targetMasterOf(move);
         return node != null
                 && now != null
@@ -162,7 +162,7 @@ final class KeysInDoubt implements AutoCloseable {
 
     private @Nullable SlotMove outgoingMoveOf(int slot) {
         var slots = servingState.slotMap();
-        return slots.isMaster() && slots.stateOf(slot) == SlotState.MIGRATING ? slots.move(slot) : null;
+        return slots.isMaster() && slots.stateOf(slot) == SlotState.MIGRATING ? slots.moveOfSlot(slot) : null;
     }
 
     @Override

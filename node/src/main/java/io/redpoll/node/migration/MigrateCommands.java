@@ -37,15 +37,15 @@ public final class MigrateCommands implements Family {
     private static final int MIGRATION_HEAP_BYTES = 256 << 10;
 
     private final KeyMigrator keyMigrator;
-    private final LongSupplier masterPeriod;
+    private final LongSupplier masterGeneration;
 
     /// Migrations continue if their clients disconnect, so nothing else limits them.
     private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount();
 
-    /// @param masterPeriod supplies the number of this node's period as master
-    public MigrateCommands(KeyMigrator keyMigrator, LongSupplier masterPeriod) {
+    /// @param masterGeneration supplies the number of this node's period as master
+    public MigrateCommands(KeyMigrator keyMigrator, LongSupplier masterGeneration) {
         this.keyMigrator = keyMigrator;
-        this.masterPeriod = masterPeriod;
+        this.masterGeneration = masterGeneration;
     }
 
     final Command migrate = writes("migrate host port key destination-db:integer timeout:integer"
@@ -55,7 +55,7 @@ public final class MigrateCommands implements Family {
             .tips("nondeterministic_output")
             .arity(-6)
             .keysAtEndAfter("KEYS")
-            .keysFoundBy(MigrateCommands::keysOfMigrate)
+            .keysFoundBy(MigrateCommands::findMigrateKeys)
             .keyAccess(KeyAccess.TAKES, KeyAccess.TAKES)
             .extraCategories(Category.DANGEROUS)
             .staysOnEventLoop()
@@ -79,10 +79,10 @@ public final class MigrateCommands implements Family {
             throw CommandException.error("too many keys are being migrated, try again later");
         }
         var session = call.session();
-        long masterPeriodAtStart = masterPeriod.getAsLong();
+        long masterPeriodAtStart = masterGeneration.getAsLong();
         session.beginWait(() -> {});
         MigrationThreads.POOL.execute(() -> {
-            var outcome = run(options);
+            var outcome = runMigration(options);
             session.connection().execute(() -> {
                 heapAccount.release(bytes);
                 session.replyDependencies()
@@ -100,9 +100,9 @@ public final class MigrateCommands implements Family {
         });
     }
 
-    private KeyMigrator.Outcome run(KeyMigrator.MigrateOptions options) {
+    private KeyMigrator.Outcome runMigration(KeyMigrator.MigrateOptions options) {
         try {
-            return keyMigrator.run(options);
+            return keyMigrator.migrate(options);
         } catch (RuntimeException | AssertionError bug) {
             LOG.log(Level.SEVERE, "MIGRATE failed", bug);
             return new KeyMigrator.Outcome(CommandException.INTERNAL_ERROR.getMessage(), false, 0);
@@ -110,7 +110,7 @@ public final class MigrateCommands implements Family {
     }
 
     /// Finds the keys of MIGRATE: the key argument or, if that is empty, the arguments after KEYS.
-    private static boolean keysOfMigrate(Arguments call, KeyPositions into) {
+    private static boolean findMigrateKeys(Arguments call, KeyPositions into) {
         int word = indexOfKeysOption(call);
         if (!call.at(KEY_INDEX).isEmpty()) {
             into.add(KEY_INDEX, KeyAccess.TAKES);
@@ -138,7 +138,7 @@ public final class MigrateCommands implements Family {
 
     private static boolean anyKeyExists(Call call) {
         var positions = new KeyPositions();
-        keysOfMigrate(call, positions);
+        findMigrateKeys(call, positions);
         for (int i = 0; i < positions.count(); i++) {
             if (call.keys().exists(call.at(positions.positionOf(i)))) {
                 return true;

@@ -22,7 +22,7 @@ final class MigrationTarget implements AutoCloseable {
     static final int UNKNOWN_DATABASE = -1;
 
     /// The approximate heap memory of a connection, with its buffers and TLS.
-    static final int HEAP_BYTES = 112 << 10;
+    static final int HEAP_BYTES_PER_CONNECTION = 112 << 10;
 
     /// After a reset of the other machine, only a probe shows that the connection has ended. Unanswered probes prove
     /// nothing, so there are as many as Linux allows.
@@ -41,7 +41,7 @@ final class MigrationTarget implements AutoCloseable {
     private final ScheduledExecutorService timer;
     private long timeoutMs;
     private int selectedDatabase = UNKNOWN_DATABASE;
-    private boolean isReading;
+    private boolean wasLastOperationRead;
     private volatile long lastUsedAtNs;
 
     private MigrationTarget(Socket tcpSocket, RespClient client, long timeoutMs, ScheduledExecutorService timer) {
@@ -90,8 +90,8 @@ final class MigrationTarget implements AutoCloseable {
     }
 
     /// Whether the last step was a read.
-    boolean isReading() {
-        return isReading;
+    boolean wasLastOperationRead() {
+        return wasLastOperationRead;
     }
 
     long lastUsedAtNs() {
@@ -104,7 +104,7 @@ final class MigrationTarget implements AutoCloseable {
 
     /// Sends a command, at the latest with the next [#readReply()].
     void send(List<byte[]> words) throws IOException {
-        isReading = false;
+        wasLastOperationRead = false;
         var guard = scheduleWriteTimeout();
         try {
             CommandEncoder.write(client.out(), words);
@@ -118,7 +118,7 @@ final class MigrationTarget implements AutoCloseable {
     /// @param largeArgument the large argument, encoded as a bulk string with its length prefix; the caller keeps
     ///     ownership
     void send(List<byte[]> argumentsBefore, ByteBuf largeArgument, List<byte[]> argumentsAfter) throws IOException {
-        isReading = false;
+        wasLastOperationRead = false;
         var out = client.out();
         int end = largeArgument.writerIndex();
         for (int at = largeArgument.readerIndex(), length; at < end; at += length) {
@@ -148,7 +148,7 @@ final class MigrationTarget implements AutoCloseable {
         var guard = scheduleWriteTimeout();
         try {
             client.out().flush();
-            isReading = true;
+            wasLastOperationRead = true;
             return client.replyReader().readLine(LINE_BYTES_MAX);
         } finally {
             guard.cancel(false);

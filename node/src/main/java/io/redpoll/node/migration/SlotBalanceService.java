@@ -46,7 +46,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
         var reply =
                 SlotLoadsReply.newBuilder().setMode(requestedMode).setMigrating(migrations.hasUnfinishedMigration());
         if (request.getAlways() || requestedMode != RebalanceMode.OFF) {
-            addLoads(reply);
+            addSlotLoads(reply);
         }
         replies.onNext(reply.build());
         replies.onCompleted();
@@ -61,7 +61,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
     }
 
     /// Runs for one call at a time, because a reply takes much heap, and may wait for the lock of a slot.
-    private synchronized void addLoads(SlotLoadsReply.Builder reply) {
+    private synchronized void addSlotLoads(SlotLoadsReply.Builder reply) {
         var slots = servingState.slotMap();
         try (var sizes = new SlotSizes(keyspace)) {
             for (int slot = 0; slot < HashSlot.COUNT; slot++) {
@@ -88,8 +88,9 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
                 throw CommandException.error("Invalid or out of range slot");
             }
             var slots = SlotRanges.of(request.getSlotsList());
-            var name = request.getName().isEmpty() ? SlotMigrations.newName() : request.getName();
-            migrations.begin(List.of(migrations.plan(name, slots, request.getTargetId(), request.getRateMax())));
+            var name = request.getName().isEmpty() ? SlotMigrations.newMigrationName() : request.getName();
+            migrations.begin(
+                    List.of(migrations.createMigration(name, slots, request.getTargetId(), request.getRateMax())));
         } catch (CommandException refused) {
             reply.setRefusal(refused.reason());
         }
@@ -102,7 +103,7 @@ public final class SlotBalanceService extends SlotBalanceGrpc.SlotBalanceImplBas
         if (request.getCancel()) {
             migrations.cancel(request.getName());
         }
-        var found = migrations.all().stream()
+        var found = migrations.migrationsNewestFirst().stream()
                 .filter(each -> each.name.equals(request.getName()))
                 .findFirst();
         var reply = MigrationProgress.newBuilder();

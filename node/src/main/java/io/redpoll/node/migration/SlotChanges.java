@@ -35,18 +35,18 @@ import org.jspecify.annotations.Nullable;
 /// it, so these keys become *stale*, and must be copied again. A [PartialCopy] decides about the commands on its key.
 final class SlotChanges implements AutoCloseable {
     private static final int BATCH_BYTES = 128 << 10;
-    private static final long UNPUBLISHED_WAIT_NS = 50_000;
+    private static final long UNPUBLISHED_RECORD_WAIT_NS = 50_000;
 
     private static final int LAG_BYTES_MAX = 32 << 20;
 
     /// The heap limit for the names of stale keys.
-    private static final int STALE_BYTES_MAX = (int) Math.min(64 << 20, HeapBudget.MIGRATIONS.bytesMax());
+    private static final int STALE_KEY_BYTES_MAX = (int) Math.min(64 << 20, HeapBudget.MIGRATIONS.bytesMax());
 
     /// The approximate heap overhead of a key, in addition to its name.
     private static final int KEY_OVERHEAD_BYTES = 64;
 
     /// A part of the copy, which takes effect here when the reader reaches its position.
-    private record Part(long position, Runnable effect) {}
+    private record Part(long position, Runnable onPositionReached) {}
 
     private final Journal journal;
     private final Reader journalReader;
@@ -59,15 +59,15 @@ final class SlotChanges implements AutoCloseable {
     private final Queue<Part> pendingParts = new ArrayDeque<>();
     private final BitSet copiedSlots = new BitSet();
     private final Set<byte[]> staleKeys = new TreeSet<>(Arrays::compareUnsigned);
-    private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount(STALE_BYTES_MAX);
+    private final HeapAccount heapAccount = HeapBudget.MIGRATIONS.openAccount(STALE_KEY_BYTES_MAX);
 
     /// The slot that is partly copied: its keys whose hash is below `copiedHashEnd`, unsigned.
-    private int partialSlot = -1;
+    private int partlyCopiedSlot = -1;
 
     private long copiedHashEnd;
 
     /// The large value that is partly copied. Its key counts as stale until the copy is complete.
-    private @Nullable PartialCopy partialCopy;
+    private @Nullable PartialCopy partlyCopiedValue;
 
     /// Starts at the end of the journal, and activates it.
     ///
@@ -91,9 +91,9 @@ final class SlotChanges implements AutoCloseable {
     void onSlotKeysCopied(int slot, long nextHash, List<byte[]> omitted) {
         pendingParts.add(new Part(journal.end(), () -> {
             copiedSlots.set(slot, nextHash == 0);
-            partialSlot = slot;
+            partlyCopiedSlot = slot;
             copiedHashEnd = nextHash;
-            omitted.forEach(this::addStale);
+            omitted.forEach(this::addStaleKey);
         }));
     }
 
@@ -105,13 +105,13 @@ final class SlotChanges implements AutoCloseable {
 
     /// Notes that a part of an omitted key was copied. Its slot is still locked, and all its records have been read.
     void onValuePartCopied(PartialCopy copy) {
-        partialCopy = copy.isCompleteOrAbandoned() ? null : copy;
+        partlyCopiedValue = copy.isCompleteOrAbandoned() ? null : copy;
         if (copy.isComplete()) {
             onKeyCopied(copy.key().toBytes());
         }
     }
 
-    private void addStale(byte[] key) {
+    private void addStaleKey(byte[] key) {
         heapAccount.charge(staleKeys.add(key) ? KEY_OVERHEAD_BYTES + key.length : 0);
     }
 
@@ -121,7 +121,7 @@ final class SlotChanges implements AutoCloseable {
     }
 
     boolean hasManyStaleKeys() {
-        return HeapBudget.MIGRATIONS.usedBytes() > STALE_BYTES_MAX / 2;
+        return HeapBudget.MIGRATIONS.usedBytes() > STALE_KEY_BYTES_MAX / 2;
     }
 
     /// Whether so much of the journal is unread that it should be read soon.
@@ -143,7 +143,7 @@ final class SlotChanges implements AutoCloseable {
             if (journalReader.hasLostPosition()) {
                 throw new IOException("clients write faster than the copy is sent");
             }
-            LockSupport.parkNanos(UNPUBLISHED_WAIT_NS); // another thread is writing the next record
+            LockSupport.parkNanos(UNPUBLISHED_RECORD_WAIT_NS); // another thread is writing the next record
             return true;
         }
         for (int at = 0; at < journalReader.polledBytes(); at += Frame.totalBytes(journalReader.polledAddress() + at)) {
@@ -159,7 +159,7 @@ final class SlotChanges implements AutoCloseable {
 
     private void applyPartsUpTo(long position) {
         while (!pendingParts.isEmpty() && pendingParts.element().position() <= position) {
-            pendingParts.remove().effect().run();
+            pendingParts.remove().onPositionReached().run();
         }
     }
 
@@ -189,9 +189,9 @@ final class SlotChanges implements AutoCloseable {
         }
         boolean isRepeatable = true;
         command.findKeys(request, keyPositions);
-        for (int i = 0; i < keyPositions.count() && partialCopy != null; i++) {
-            if (partialCopy.key().sameAs(request.at(keyPositions.positionOf(i)))
-                    && partialCopy.trackCommand(command, request)) {
+        for (int i = 0; i < keyPositions.count() && partlyCopiedValue != null; i++) {
+            if (partlyCopiedValue.key().sameAs(request.at(keyPositions.positionOf(i)))
+                    && partlyCopiedValue.trackCommand(command, request)) {
                 return true;
             }
         }
@@ -211,18 +211,18 @@ final class SlotChanges implements AutoCloseable {
         if (!heapAccount.tryCharge((long) KEY_OVERHEAD_BYTES + key.length())) {
             throw new IOException("too many keys were changed meanwhile");
         }
-        staleKeys.add(key.toBytes(STALE_BYTES_MAX));
+        staleKeys.add(key.toBytes(STALE_KEY_BYTES_MAX));
     }
 
     private boolean isCopied(Slice key) {
         return copiedSlots.get(key.slot())
-                || (key.slot() == partialSlot && Long.compareUnsigned(key.hash(), copiedHashEnd) < 0);
+                || (key.slot() == partlyCopiedSlot && Long.compareUnsigned(key.hash(), copiedHashEnd) < 0);
     }
 
     private boolean isCopyUpToDate(Slice key) {
         return isCopied(key)
-                && (key.length() > Math.min(heapAccount.usedBytes(), STALE_BYTES_MAX)
-                        || !staleKeys.contains(key.toBytes(STALE_BYTES_MAX)));
+                && (key.length() > Math.min(heapAccount.usedBytes(), STALE_KEY_BYTES_MAX)
+                        || !staleKeys.contains(key.toBytes(STALE_KEY_BYTES_MAX)));
     }
 
     @Override

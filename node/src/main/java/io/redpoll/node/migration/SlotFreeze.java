@@ -38,14 +38,14 @@ final class SlotFreeze {
     }
 
     /// Holds back further commands. To wait for those in progress, lock and unlock each slot afterwards.
-    synchronized void begin(List<SlotRange> slots) {
+    synchronized void freeze(List<SlotRange> slots) {
         frozenSlots = slots;
         frozenAtNs = clock.nowNs();
         pauses.beginPause(ServingState.SLOTS_FROZEN);
         servingState.setFrozenSlots(slots);
     }
 
-    synchronized boolean isOverdue() {
+    synchronized boolean hasTimedOut() {
         return !frozenSlots.isEmpty()
                 && TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - frozenAtNs) > timeoutMs.getAsLong();
     }
@@ -56,15 +56,15 @@ final class SlotFreeze {
     }
 
     /// Lets the waiting commands fail if the sentinels' answer is overdue. Called periodically.
-    synchronized void failCommandsIfOverdue() {
-        if (committingMigration == null || !isOverdue()) {
+    synchronized void failCommandsIfTimedOut() {
+        if (committingMigration == null || !hasTimedOut()) {
             return;
         }
         var slots = SlotRanges.format(frozenSlots);
-        committingMigration.markCommitInDoubt(
+        committingMigration.markOwnerChangeInDoubt(
                 "Slots " + slots + " may already belong to the target, but the sentinels have not confirmed that");
         committingMigration = null;
-        servingState.restrict(ServingState.SLOTS_IN_DOUBT);
+        servingState.addRestrictions(ServingState.SLOT_OWNER_UNKNOWN);
         pauses.endPause(ServingState.SLOTS_FROZEN);
         LOG.log(
                 Level.WARNING,
@@ -75,17 +75,17 @@ final class SlotFreeze {
     /// Lets the commands continue.
     ///
     /// @return for how many nanoseconds they were held back; 0 if no slot was frozen
-    synchronized long end() {
+    synchronized long unfreeze() {
         if (frozenSlots.isEmpty()) {
             return 0;
         }
-        if (servingState.is(ServingState.SLOTS_IN_DOUBT)) {
+        if (servingState.hasRestriction(ServingState.SLOT_OWNER_UNKNOWN)) {
             LOG.log(Level.INFO, "The owner of slots {0} is known again", SlotRanges.format(frozenSlots));
         }
         frozenSlots = List.of();
         committingMigration = null;
         servingState.setFrozenSlots(frozenSlots);
-        pauses.endPause(ServingState.SLOTS_FROZEN | ServingState.SLOTS_IN_DOUBT);
+        pauses.endPause(ServingState.SLOTS_FROZEN | ServingState.SLOT_OWNER_UNKNOWN);
         return clock.nowNs() - frozenAtNs;
     }
 }

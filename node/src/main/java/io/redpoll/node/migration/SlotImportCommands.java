@@ -98,19 +98,19 @@ public final class SlotImportCommands implements Family {
             }
             requested.set(first, last + 1);
         }
-        call.reply().bulk(imports.begin(requested));
+        call.reply().bulk(imports.startImport(requested));
     }
 
     private void replyWithStatus(Call call, boolean hasId, String id) {
-        var found = Stream.concat(imports.all().stream(), migrations.all().stream())
+        var found = Stream.concat(imports.importsNewestFirst().stream(), migrations.migrationsNewestFirst().stream())
                 .filter(each -> !hasId || each.name.equals(id))
-                .sorted(Comparator.comparingLong((SlotMigration each) -> each.createdMs)
+                .sorted(Comparator.comparingLong((SlotMigration each) -> each.createdAtMs)
                         .reversed())
                 .toList();
-        writeAll(call, found);
+        replyMigrations(call, found);
     }
 
-    private void writeAll(Call call, List<SlotMigration> all) {
+    private void replyMigrations(Call call, List<SlotMigration> all) {
         call.reply().array(all.size());
         for (var each : all) {
             call.reply().map(12);
@@ -124,10 +124,10 @@ public final class SlotImportCommands implements Family {
                     each.targetNodeId.equals(servingState.slotMap().ownNodeId()) ? "import" : "migrate");
             writeField(call, "state", stateName(each.state()));
             writeField(call, "last_error", each.lastError());
-            writeField(call, "retries", each.retries());
-            writeField(call, "create_time", each.createdMs);
-            writeField(call, "start_time", each.startedMs() == 0 ? -1 : each.startedMs());
-            writeField(call, "end_time", each.endedMs() == 0 ? -1 : each.endedMs());
+            writeField(call, "retries", each.retryCount());
+            writeField(call, "create_time", each.createdAtMs);
+            writeField(call, "start_time", each.startedAtMs() == 0 ? -1 : each.startedAtMs());
+            writeField(call, "end_time", each.endedAtMs() == 0 ? -1 : each.endedAtMs());
             writeField(call, "write_pause_ms", each.longestPauseMs());
         }
     }

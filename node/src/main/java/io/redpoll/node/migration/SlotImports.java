@@ -62,7 +62,7 @@ public final class SlotImports implements AutoCloseable {
     ///
     /// @return the name of the migration
     /// @throws CommandException if the slots do not all belong to one other shard
-    synchronized String begin(BitSet requestedSlots) {
+    synchronized String startImport(BitSet requestedSlots) {
         var slots = servingState.slotMap();
         var source = requireSingleSource(slots, requestedSlots);
         for (var other : imports) {
@@ -75,7 +75,7 @@ public final class SlotImports implements AutoCloseable {
             throw CommandException.error("too many imports are in progress, try again later");
         }
         var begun = new SlotMigration(
-                SlotMigrations.newName(),
+                SlotMigrations.newMigrationName(),
                 requestedSlots,
                 source,
                 slots.ownNodeId(),
@@ -117,10 +117,10 @@ public final class SlotImports implements AutoCloseable {
 
     /// Records which slots have arrived. Called with each new cluster map.
     public void onMapChanged(SlotMap slots) {
-        all().forEach(each -> recordArrivals(each, slots));
+        importsNewestFirst().forEach(each -> recordArrivedSlots(each, slots));
     }
 
-    private void recordArrivals(SlotMigration migration, SlotMap slots) {
+    private void recordArrivedSlots(SlotMigration migration, SlotMap slots) {
         var arrived = migration.remainingSlots();
         migration.remainingSlots().stream()
                 .filter(slot -> !slots.belongsToOwnShard(slot))
@@ -131,7 +131,7 @@ public final class SlotImports implements AutoCloseable {
     }
 
     /// The latest first.
-    synchronized List<SlotMigration> all() {
+    synchronized List<SlotMigration> importsNewestFirst() {
         return List.copyOf(imports);
     }
 
@@ -140,7 +140,7 @@ public final class SlotImports implements AutoCloseable {
     /// @param name the import to cancel; empty for all
     /// @return the number of cancelled imports
     int cancel(String name) {
-        var open = all().stream()
+        var open = importsNewestFirst().stream()
                 .filter(each -> !each.state().isOver() && (name.isEmpty() || each.name.equals(name)))
                 .toList();
         open.forEach(each -> each.enterState(SlotMigration.State.CANCELLED, "Cancelled by user", clock.nowMs()));
@@ -182,7 +182,7 @@ public final class SlotImports implements AutoCloseable {
 
         private void pollAndAdvance() throws InterruptedException {
             var slots = servingState.slotMap();
-            recordArrivals(migration, slots);
+            recordArrivedSlots(migration, slots);
             var left = migration.remainingSlots();
             var shard = slots.shard(sourceShardId);
             var slotsAtSource = SlotRanges.of(shard == null ? List.of() : shard.getSlotsList());
@@ -198,7 +198,7 @@ public final class SlotImports implements AutoCloseable {
                                 + SlotRanges.format(SlotRanges.fromBitSet(left)),
                         clock.nowMs());
             } else {
-                var failure = move(slotsAtSource, slots);
+                var failure = requestMoveFromOwner(slotsAtSource, slots);
                 if (failure != null) {
                     migration.recordFailedAttempt(failure);
                 }
@@ -209,7 +209,7 @@ public final class SlotImports implements AutoCloseable {
         /// Asks the master of the slots to move them, unless it is already doing so.
         ///
         /// @return why the last attempt failed; null if it did not fail
-        private @Nullable String move(BitSet left, SlotMap slots) {
+        private @Nullable String requestMoveFromOwner(BitSet left, SlotMap slots) {
             var owner = slots.node(masterOfSlot(slots, left.nextSetBit(0)));
             if (owner == null) {
                 return "the slots have no master";

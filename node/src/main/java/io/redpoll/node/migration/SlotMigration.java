@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// A migration of slots to another shard, and its progress. Safe for any thread.
 final class SlotMigration {
     /// The most heap memory of a migration, with its slots and its messages.
-    static final int HEAP_BYTES = 7 << 10;
+    static final int HEAP_BYTES_MAX = 7 << 10;
 
     /// A message may list many slots, or come from another node.
     private static final int MESSAGE_LENGTH_MAX = 500;
@@ -24,10 +24,10 @@ final class SlotMigration {
         CANCELLED("cancelled");
 
         /// The state's name in replies; the last three are Valkey's.
-        final String text;
+        final String replyName;
 
-        State(String text) {
-            this.text = text;
+        State(String replyName) {
+            this.replyName = replyName;
         }
 
         boolean isOver() {
@@ -47,21 +47,21 @@ final class SlotMigration {
     /// Bytes per second; [RateLimit#UNLIMITED] for no limit.
     final long bytesPerSecondMax;
 
-    final long createdMs;
+    final long createdAtMs;
     private final BitSet allSlots;
     private final BitSet remainingSlots;
     private long movedKeyCount;
     private State state = State.QUEUED;
     private String message = "";
-    private long updatedMs;
-    private long startedMs;
-    private long endedMs;
+    private long updatedAtMs;
+    private long startedAtMs;
+    private long endedAtMs;
     private long longestPauseMs;
-    private int retries;
+    private int retryCount;
     private String lastError = "";
 
     /// Set while the sentinels are asked to change the owner of some slots; completed like the result of [#cancel].
-    private @Nullable CompletableFuture<@Nullable String> pendingCommit;
+    private @Nullable CompletableFuture<@Nullable String> pendingOwnerChange;
 
     private boolean isCancelRequested;
 
@@ -73,8 +73,8 @@ final class SlotMigration {
         this.targetNodeId = targetNodeId;
         this.bytesPerSecondMax = bytesPerSecondMax;
         this.remainingSlots = (BitSet) slots.clone();
-        this.createdMs = nowMs;
-        this.updatedMs = nowMs;
+        this.createdAtMs = nowMs;
+        this.updatedAtMs = nowMs;
     }
 
     List<SlotRange> slotRanges() {
@@ -92,17 +92,17 @@ final class SlotMigration {
         remainingSlots.andNot(slots);
         movedKeyCount += keyCount;
         message = remainingSlots.cardinality() + " slots left";
-        updatedMs = nowMs;
+        updatedAtMs = nowMs;
     }
 
     /// Changes the state, unless the migration is over.
     synchronized void enterState(State next, String why, long nowMs) {
         if (!state.isOver()) {
             state = next;
-            message = shortened(why);
-            updatedMs = nowMs;
-            startedMs = startedMs == 0 && next == State.MOVING ? nowMs : startedMs;
-            endedMs = next.isOver() ? nowMs : 0;
+            message = truncateMessage(why);
+            updatedAtMs = nowMs;
+            startedAtMs = startedAtMs == 0 && next == State.MOVING ? nowMs : startedAtMs;
+            endedAtMs = next.isOver() ? nowMs : 0;
             lastError = next == State.FAILED || next == State.CANCELLED ? message : lastError;
         }
     }
@@ -112,9 +112,9 @@ final class SlotMigration {
     ///
     /// @return completed with null once no further slot can move, or with the reason why that is not known in time
     synchronized CompletableFuture<@Nullable String> cancel(long nowMs) {
-        if (pendingCommit != null) {
+        if (pendingOwnerChange != null) {
             isCancelRequested = true;
-            return pendingCommit;
+            return pendingOwnerChange;
         }
         enterState(State.CANCELLED, "cancelled", nowMs);
         return CompletableFuture.completedFuture(null);
@@ -123,39 +123,39 @@ final class SlotMigration {
     /// Called before a change of owner is proposed.
     ///
     /// @return false if the migration is over, so that it must not be proposed
-    synchronized boolean beginCommit() {
-        pendingCommit = state.isOver() ? null : new CompletableFuture<@Nullable String>();
-        return pendingCommit != null;
+    synchronized boolean tryBeginOwnerChange() {
+        pendingOwnerChange = state.isOver() ? null : new CompletableFuture<@Nullable String>();
+        return pendingOwnerChange != null;
     }
 
     /// Called if the sentinels' answer is overdue.
-    synchronized void markCommitInDoubt(String reason) {
-        if (pendingCommit != null) {
-            message = shortened(reason);
-            pendingCommit.complete(reason + ". The migration ends when they answer");
+    synchronized void markOwnerChangeInDoubt(String reason) {
+        if (pendingOwnerChange != null) {
+            message = truncateMessage(reason);
+            pendingOwnerChange.complete(reason + ". The migration ends when they answer");
         }
     }
 
     /// Called after each attempt, when its result has been recorded.
-    synchronized void endCommit(long nowMs) {
-        if (pendingCommit == null) {
+    synchronized void endOwnerChange(long nowMs) {
+        if (pendingOwnerChange == null) {
             return;
         }
         if (isCancelRequested && !remainingSlots.isEmpty()) {
             enterState(State.CANCELLED, "cancelled", nowMs);
         }
-        pendingCommit.complete(null);
-        pendingCommit = null;
+        pendingOwnerChange.complete(null);
+        pendingOwnerChange = null;
     }
 
     /// Records an attempt that has moved nothing. Another attempt follows.
     synchronized void recordFailedAttempt(String reason) {
-        retries++;
-        lastError = shortened(reason);
+        retryCount++;
+        lastError = truncateMessage(reason);
         message = state.isOver() ? message : remainingSlots.cardinality() + " slots left";
     }
 
-    private static String shortened(String text) {
+    private static String truncateMessage(String text) {
         int half = MESSAGE_LENGTH_MAX / 2;
         return text.length() <= MESSAGE_LENGTH_MAX
                 ? text
@@ -178,8 +178,8 @@ final class SlotMigration {
         longestPauseMs = Math.max(longestPauseMs, milliseconds);
     }
 
-    synchronized int retries() {
-        return retries;
+    synchronized int retryCount() {
+        return retryCount;
     }
 
     synchronized String lastError() {
@@ -187,13 +187,13 @@ final class SlotMigration {
     }
 
     /// When the migration started; 0 if it has not started.
-    synchronized long startedMs() {
-        return startedMs;
+    synchronized long startedAtMs() {
+        return startedAtMs;
     }
 
     /// When the migration ended; 0 if it has not ended.
-    synchronized long endedMs() {
-        return endedMs;
+    synchronized long endedAtMs() {
+        return endedAtMs;
     }
 
     /// The longest time for which commands on its slots were held back.
@@ -214,7 +214,7 @@ final class SlotMigration {
         return message;
     }
 
-    synchronized long updatedMs() {
-        return updatedMs;
+    synchronized long updatedAtMs() {
+        return updatedAtMs;
     }
 }

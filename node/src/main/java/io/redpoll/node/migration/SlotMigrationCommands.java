@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// Valkey's commands for moving whole slots to another shard.
 public final class SlotMigrationCommands implements Family {
     /// The highest value of MAXRATE, which no network exceeds.
-    private static final long RATE_MEGABYTES_MAX = 1_000_000;
+    private static final long MEGABYTES_PER_SECOND_MAX = 1_000_000;
 
     private final ServingState servingState;
     private final SlotMigrations migrations;
@@ -76,8 +76,8 @@ public final class SlotMigrationCommands implements Family {
             if (at + 1 >= end || ranges.isEmpty()) {
                 throw CommandException.SYNTAX;
             }
-            planned.add(migrations.plan(ranges, call.at(at + 1).toString(), rateMax));
-            SlotMigrations.requireBelowLimit(planned.size());
+            planned.add(migrations.createMigration(ranges, call.at(at + 1).toString(), rateMax));
+            SlotMigrations.requireBelowMigrationLimit(planned.size());
             at += 2;
         }
         migrations.begin(planned);
@@ -86,8 +86,8 @@ public final class SlotMigrationCommands implements Family {
 
     private static long parseBytesPerSecond(Call call, int at) {
         long megabytes = call.longAt(at);
-        if (megabytes < 1 || megabytes > RATE_MEGABYTES_MAX) {
-            throw CommandException.error("MAXRATE must be between 1 and " + RATE_MEGABYTES_MAX);
+        if (megabytes < 1 || megabytes > MEGABYTES_PER_SECOND_MAX) {
+            throw CommandException.error("MAXRATE must be between 1 and " + MEGABYTES_PER_SECOND_MAX);
         }
         return megabytes << 20;
     }
@@ -127,7 +127,7 @@ public final class SlotMigrationCommands implements Family {
 
     /// Replies with an array of maps, the latest first. The last two fields are our own.
     void getslotmigrations(Call call) {
-        var all = migrations.all();
+        var all = migrations.migrationsNewestFirst();
         var reply = call.reply();
         reply.array(all.size());
         for (var migration : all) {
@@ -137,10 +137,10 @@ public final class SlotMigrationCommands implements Family {
             writeField(call, "slot_ranges", formatRanges(migration.slotRanges()));
             writeField(call, "target_node", migration.targetNodeId);
             writeField(call, "source_node", migration.sourceNodeId);
-            writeField(call, "create_time", migration.createdMs / 1000);
-            writeField(call, "last_update_time", migration.updatedMs() / 1000);
-            writeField(call, "last_ack_time", migration.updatedMs() / 1000);
-            writeField(call, "state", migration.state().text);
+            writeField(call, "create_time", migration.createdAtMs / 1000);
+            writeField(call, "last_update_time", migration.updatedAtMs() / 1000);
+            writeField(call, "last_ack_time", migration.updatedAtMs() / 1000);
+            writeField(call, "state", migration.state().replyName);
             writeField(call, "message", migration.message());
             writeField(call, "remaining_slots", migration.remainingSlots().cardinality());
             writeField(call, "moved_keys", migration.movedKeyCount());
@@ -181,13 +181,13 @@ public final class SlotMigrationCommands implements Family {
                 outcomes.stream().filter(outcome -> outcome.getNow("") != null).findFirst();
         if (open.isEmpty()) {
             call.reply().ok();
-        } else if (!tryAwait(call, open.get())) {
+        } else if (!tryAwaitCancellation(call, open.get())) {
             throw CommandException.error("Some slots may still move: the migration ends when the sentinels answer");
         }
     }
 
     /// Returns false if the call cannot wait. It must not fail with "try again", because it has taken effect.
-    private static boolean tryAwait(Call call, CompletableFuture<@Nullable String> outcome) {
+    private static boolean tryAwaitCancellation(Call call, CompletableFuture<@Nullable String> outcome) {
         if (!call.mayBlockSession()) {
             return false;
         }

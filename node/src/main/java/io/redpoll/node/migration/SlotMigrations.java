@@ -90,7 +90,7 @@ public final class SlotMigrations implements AutoCloseable {
 
     /// The most migrations, finished or not.
     private static final int HISTORY_MAX =
-            Math.clamp(HeapBudget.MIGRATIONS.bytesMax() * 2 / 3 / SlotMigration.HEAP_BYTES, 100, 1_000);
+            Math.clamp(HeapBudget.MIGRATIONS.bytesMax() * 2 / 3 / SlotMigration.HEAP_BYTES_MAX, 100, 1_000);
 
     private static final int NAME_BYTES = 20;
     private static final SecureRandom RANDOM = new SecureRandom();
@@ -147,22 +147,22 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @param bytesPerSecondMax bytes per second, or [RateLimit#UNLIMITED]
     /// @throws CommandException if this node does not serve the slots, or if the target is not another master
-    SlotMigration plan(BitSet requested, String target, long bytesPerSecondMax) {
-        return plan(newName(), requested, target, bytesPerSecondMax);
+    SlotMigration createMigration(BitSet requested, String target, long bytesPerSecondMax) {
+        return createMigration(newMigrationName(), requested, target, bytesPerSecondMax);
     }
 
-    /// Like [#plan(BitSet, String, long)], for a migration whose name another node has chosen.
-    SlotMigration plan(String name, BitSet requested, String target, long bytesPerSecondMax) {
+    /// Like [#createMigration(BitSet, String, long)], for a migration whose name another node has chosen.
+    SlotMigration createMigration(String name, BitSet requested, String target, long bytesPerSecondMax) {
         if (name.length() > 2 * NAME_BYTES) {
             throw CommandException.error("The name of the migration is too long");
         }
         var slots = servingState.slotMap();
-        requireOwned(slots, requested);
+        requireSlotsOwned(slots, requested);
         requireOtherMaster(slots, target);
         return new SlotMigration(name, requested, slots.ownNodeId(), target, bytesPerSecondMax, clock.nowMs());
     }
 
-    private static void requireOwned(SlotMap slots, BitSet requested) {
+    private static void requireSlotsOwned(SlotMap slots, BitSet requested) {
         if (requested.stream().anyMatch(slot -> !slots.belongsToOwnShard(slot))) {
             throw CommandException.error("Slots are not served by this node");
         }
@@ -184,7 +184,7 @@ public final class SlotMigrations implements AutoCloseable {
         }
     }
 
-    static String newName() {
+    static String newMigrationName() {
         var bytes = new byte[NAME_BYTES];
         RANDOM.nextBytes(bytes);
         return HexFormat.of().formatHex(bytes);
@@ -194,7 +194,7 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @throws CommandException if an unfinished migration includes some of the same slots; then none is started
     synchronized void begin(List<SlotMigration> requested) {
-        requireBelowLimit(requested.size()
+        requireBelowMigrationLimit(requested.size()
                 + migrations.stream().filter(each -> !each.state().isOver()).count());
         for (var migration : requested) {
             requireNotMigrating(migration);
@@ -209,7 +209,7 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /// @throws CommandException if so many migrations may not be unfinished at once
-    static void requireBelowLimit(long count) {
+    static void requireBelowMigrationLimit(long count) {
         if (count > HISTORY_MAX) {
             throw CommandException.error("At most " + HISTORY_MAX + " slot migrations can be in progress");
         }
@@ -234,13 +234,13 @@ public final class SlotMigrations implements AutoCloseable {
     }
 
     /// The latest first.
-    synchronized List<SlotMigration> all() {
+    synchronized List<SlotMigration> migrationsNewestFirst() {
         return List.copyOf(migrations);
     }
 
     /// Whether any migration is unfinished.
     boolean hasUnfinishedMigration() {
-        return all().stream().anyMatch(each -> !each.state().isOver());
+        return migrationsNewestFirst().stream().anyMatch(each -> !each.state().isOver());
     }
 
     /// Cancels the unfinished migrations with this name. Slots that have moved stay with the target.
@@ -248,7 +248,7 @@ public final class SlotMigrations implements AutoCloseable {
     /// @param name the migration to cancel; empty for all
     /// @return for each of them, the result of [SlotMigration#cancel(long)]
     List<CompletableFuture<@Nullable String>> cancel(String name) {
-        return all().stream()
+        return migrationsNewestFirst().stream()
                 .filter(each -> !each.state().isOver() && (name.isEmpty() || each.name.equals(name)))
                 .map(each -> each.cancel(clock.nowMs()))
                 .toList();
@@ -257,9 +257,9 @@ public final class SlotMigrations implements AutoCloseable {
     /// Cancels a transfer that was interrupted, because this shard has another master now or this process was
     /// restarted. Also limits the wait for a change of owner. Called periodically.
     public void tick() {
-        slotFreeze.failCommandsIfOverdue();
+        slotFreeze.failCommandsIfTimedOut();
         var slots = servingState.slotMap();
-        if (slots.isMaster() && !servingState.is(ServingState.REPLICA) && outgoingTransfer(slots) != null) {
+        if (slots.isMaster() && !servingState.hasRestriction(ServingState.REPLICA) && outgoingTransfer(slots) != null) {
             startThreadIfNeeded();
         }
     }
@@ -272,7 +272,7 @@ public final class SlotMigrations implements AutoCloseable {
                 } catch (RuntimeException failure) {
                     LOG.log(Level.SEVERE, "A migration of slots has failed", failure);
                     next.enterState(SlotMigration.State.FAILED, "an error of the node: see its log", clock.nowMs());
-                    next.endCommit(clock.nowMs());
+                    next.endOwnerChange(clock.nowMs());
                 }
             }
         } catch (InterruptedException closing) {
@@ -332,7 +332,7 @@ public final class SlotMigrations implements AutoCloseable {
                     return;
                 }
                 var reason = moveBatch(left, slots, migration, limit, channel);
-                migration.endCommit(clock.nowMs());
+                migration.endOwnerChange(clock.nowMs());
                 if (reason == null) {
                     failures = 0;
                 } else if (++failures >= (reason.contains("OOM ") ? OOM_ATTEMPTS_MAX : ATTEMPTS_MAX)) {
@@ -477,13 +477,13 @@ public final class SlotMigrations implements AutoCloseable {
                 begun.getMap(),
                 transfer,
                 limit,
-                () -> migration.state().isOver() || hasFailedOver(migration) || slotFreeze.isOverdue())) {
+                () -> migration.state().isOver() || hasFailedOver(migration) || slotFreeze.hasTimedOut())) {
             for (int slot = batch.nextSetBit(0); slot >= 0; slot = batch.nextSetBit(slot + 1)) {
                 sender.sendSlot(slot);
             }
             catchUp(sender, migration);
             for (long waitMs = SLOW_COMMAND_WAIT_MS; !tryFreeze(transfer, batch, waitMs); waitMs *= 2) {
-                if (slotFreeze.isOverdue()) {
+                if (slotFreeze.hasTimedOut()) {
                     return "a slow command did not end within cluster-slot-migration-write-pause-timeout";
                 }
                 awaitSlowCommands(batch, migration);
@@ -493,7 +493,7 @@ public final class SlotMigrations implements AutoCloseable {
             long targetEpoch = sender.confirm().getEpoch();
             return commit(migration, transfer, own.getEpoch(), targetEpoch);
         } catch (IOException failed) {
-            if (slotFreeze.isOverdue()) {
+            if (slotFreeze.hasTimedOut()) {
                 return "the target did not confirm the last changes within cluster-slot-migration-write-pause-timeout";
             }
             return hasFailedOver(migration)
@@ -502,7 +502,7 @@ public final class SlotMigrations implements AutoCloseable {
         } catch (UncheckedIOException noMemory) {
             return String.valueOf(noMemory.getMessage());
         } finally {
-            longestPauseNs = Math.max(longestPauseNs, slotFreeze.end());
+            longestPauseNs = Math.max(longestPauseNs, slotFreeze.unfreeze());
         }
     }
 
@@ -540,14 +540,14 @@ public final class SlotMigrations implements AutoCloseable {
     ///
     /// @return false if a slow command has not ended in time. Other clients should not wait for it
     private boolean tryFreeze(SlotTransfer transfer, BitSet slots, long waitMs) {
-        slotFreeze.begin(transfer.getSlotsList());
+        slotFreeze.freeze(transfer.getSlotsList());
         long endNs = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(waitMs);
-        return awaitRunningCommands(slots, () -> System.nanoTime() - endNs > 0 || slotFreeze.isOverdue());
+        return awaitRunningCommands(slots, () -> System.nanoTime() - endNs > 0 || slotFreeze.hasTimedOut());
     }
 
     /// Serves the frozen slots again, and waits for the commands in progress.
     private void awaitSlowCommands(BitSet slots, SlotMigration migration) throws IOException {
-        longestPauseNs = Math.max(longestPauseNs, slotFreeze.end());
+        longestPauseNs = Math.max(longestPauseNs, slotFreeze.unfreeze());
         migration.enterState(SlotMigration.State.MOVING, "waiting for a slow command", clock.nowMs());
         if (!awaitRunningCommands(slots, () -> migration.state().isOver() || hasFailedOver(migration))) {
             throw new IOException("cancelled");
@@ -565,7 +565,7 @@ public final class SlotMigrations implements AutoCloseable {
     /// @return the reason why the slots have not moved; null if they have
     private @Nullable String commit(
             SlotMigration migration, SlotTransfer transfer, long sourceEpoch, long targetEpoch) {
-        if (!migration.beginCommit()) {
+        if (!migration.tryBeginOwnerChange()) {
             return "cancelled";
         }
         slotFreeze.beforeCommit(migration);

@@ -62,9 +62,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// How long to wait for memory, like the writes of clients.
     private static final long MEMORY_WAIT_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
-    private static final String TRANSFER_ENDED = "the transfer is over";
-    private static final String NO_MEMORY = "the target has not enough memory to receive the keys";
-    private static final String NOT_DURABLE =
+    private static final String TRANSFER_ENDED_ERROR = "the transfer is over";
+    private static final String NO_MEMORY_ERROR = "the target has not enough memory to receive the keys";
+    private static final String NOT_DURABLE_ERROR =
             "the shard that gets the slot has no connected replica, or its replicas or its disk are too"
                     + " slow. CLUSTER FORGET removes a replica that will not come back";
 
@@ -87,7 +87,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private final LongPredicate isPositionDurable;
 
     /// The calls that are processing a message at the moment, each with a future that completes afterwards.
-    private final Map<Receiving, CompletableFuture<@Nullable Void>> busyCalls = new ConcurrentHashMap<>();
+    private final Map<Receiving, CompletableFuture<@Nullable Void>> callsProcessingMessage = new ConcurrentHashMap<>();
 
     /// @param flushCount how many commands have emptied a database or swapped it with another
     /// @param applyClusterMap applies a cluster map from the source; returns when it is in use
@@ -137,7 +137,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     private @Nullable String deleteKeysInDoubt(DeleteCopiesRequest request) {
         long masterPeriod = servingState.masterGeneration();
         var slots = servingState.slotMap();
-        var move = slots.move(request.getSlot());
+        var move = slots.moveOfSlot(request.getSlot());
         if (move == null
                 || move.getBegan() != request.getMoveBegan()
                 || !slots.stateOf(move.getSlot()).isImporting()) {
@@ -159,7 +159,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return ErrorText.of(e);
         }
         if (!awaitDurable(journal.end())) {
-            return NOT_DURABLE;
+            return NOT_DURABLE_ERROR;
         }
         return masterPeriod != 0 && masterPeriod == servingState.masterGeneration()
                 ? null
@@ -186,7 +186,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return "the node is shutting down";
         }
         if (!awaitDurable(journal.end())) {
-            return NOT_DURABLE;
+            return NOT_DURABLE_ERROR;
         }
         boolean isAnyLeft =
                 servingState.slotMap().stateOf(slot) == SlotState.MOVED_AWAY && keyspace.keyCount(DATABASE, slot) > 0;
@@ -200,7 +200,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     ///
     /// @param version transfers that began before this version of the cluster map are waited for
     private void awaitEarlierTransfers(BitSet slots, long version) {
-        busyCalls.forEach((other, processed) -> {
+        callsProcessingMessage.forEach((other, processed) -> {
             if (other.isEarlierTransferOf(slots, version)) {
                 processed.join();
             }
@@ -221,13 +221,13 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         /// This node's `ServingState.masterGeneration()` when the transfer began. If that value changes, some
         /// received keys may have been lost.
-        private long masterPeriod;
+        private long masterGeneration;
 
         /// The number of flushes before the first key arrived.
         private long flushCountAtStart;
 
         private long ownBufferedBytes;
-        private boolean hasMap;
+        private boolean hasReceivedClusterMap;
 
         Receiving(StreamObserver<SlotsReceived> reply) {
             this.reply = reply;
@@ -236,11 +236,11 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         @Override
         public void onNext(SlotData data) {
             var processed = new CompletableFuture<@Nullable Void>();
-            busyCalls.put(this, processed);
+            callsProcessingMessage.put(this, processed);
             try {
-                process(data);
+                processMessage(data);
             } finally {
-                busyCalls.remove(this);
+                callsProcessingMessage.remove(this);
                 processed.complete(null);
             }
         }
@@ -249,14 +249,14 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return arrivingSlots.intersects(slots) && beganAtMapVersion < version;
         }
 
-        private void process(SlotData data) {
+        private void processMessage(SlotData data) {
             if (data.hasMap()) {
-                if (hasMap) {
+                if (hasReceivedClusterMap) {
                     // With another version, this call could wait for a transfer that waits for it.
                     refuseIfFailed(client == null ? "" : "the call has already begun a transfer");
                     return;
                 }
-                hasMap = true;
+                hasReceivedClusterMap = true;
                 applyClusterMap.accept(data.getMap());
                 try {
                     client = internalClients.open().withoutExpiry();
@@ -265,25 +265,25 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
                     return;
                 }
                 beganAtMapVersion = data.getBegan();
-                masterPeriod = servingState.masterGeneration();
+                masterGeneration = servingState.masterGeneration();
                 refuseIfFailed(begin(client));
                 flushCountAtStart = flushCount.getAsLong();
             }
             if (client != null) {
-                refuseIfFailed(lossReason(servingState.slotMap()));
+                refuseIfFailed(keyLossReason(servingState.slotMap()));
             }
             if (client != null
                     && !data.getCommands().isEmpty()
-                    && !tryChargeBuffer(data.getCommands().size())) {
-                refuseIfFailed(NO_MEMORY);
+                    && !tryReserveBufferMemory(data.getCommands().size())) {
+                refuseIfFailed(NO_MEMORY_ERROR);
             }
             if (client != null && !data.getCommands().isEmpty()) {
                 client.commandBuffer()
                         .append(Unpooled.directBuffer(data.getCommands().size())
                                 .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
                 if (!data.getUnfinished()) {
-                    refuseIfFailed(chargeAndRun(client));
-                    releaseBuffer();
+                    refuseIfFailed(reserveHeapAndRunCommands(client));
+                    releaseBufferMemory();
                 }
             }
             if (client != null && data.getConfirm()) {
@@ -292,23 +292,23 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         /// Returns whether the commands fit. They need room for three more copies: the data, a record, the journal.
-        private boolean tryChargeBuffer(int bytes) {
+        private boolean tryReserveBufferMemory(int bytes) {
             ownBufferedBytes += bytes;
             long total = bufferedBytes.addAndGet(bytes);
             return total <= BUFFERED_BYTES_MAX && awaitMemoryRoom(MemoryCeiling.PROCESS, 3 * total);
         }
 
-        private void releaseBuffer() {
+        private void releaseBufferMemory() {
             bufferedBytes.addAndGet(-ownBufferedBytes);
             ownBufferedBytes = 0;
         }
 
         /// The reason why received keys may have been lost, so that the copy must start again; empty if none were lost.
-        private String lossReason(SlotMap slots) {
+        private String keyLossReason(SlotMap slots) {
             if (incomingTransfer(slots, beganAtMapVersion) == null) {
-                return TRANSFER_ENDED; // the source was suspended, or a shard has another master
+                return TRANSFER_ENDED_ERROR; // the source was suspended, or a shard has another master
             }
-            if (servingState.masterGeneration() != masterPeriod) {
+            if (servingState.masterGeneration() != masterGeneration) {
                 return "this node is not the master of the target shard any more";
             }
             return flushCount.getAsLong() == flushCountAtStart
@@ -318,17 +318,17 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
 
         private void confirm(InternalClient writer) {
             if (!awaitDurable(writer.lastWriteJournalPosition())) {
-                refuseIfFailed(NOT_DURABLE);
+                refuseIfFailed(NOT_DURABLE_ERROR);
                 return;
             }
             var slots = servingState.slotMap();
-            var loss = lossReason(slots);
+            var loss = keyLossReason(slots);
             if (!loss.isEmpty()) {
                 refuseIfFailed(loss);
                 return;
             }
             var own = slots.shardOfNode(slots.ownNodeId());
-            servingState.recordConfirmedTransfer();
+            servingState.recordConfirmedMigration();
             reply.onNext(SlotsReceived.newBuilder()
                     .setEpoch(own == null ? 0 : own.getEpoch())
                     .build());
@@ -343,12 +343,13 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             arrivingSlots = slots;
             awaitEarlierTransfers(slots, beganAtMapVersion);
             // From now on, a later transfer waits for this one. But such a transfer may have begun already.
-            var refusal = incomingTransfer(servingState.slotMap(), beganAtMapVersion) == null ? TRANSFER_ENDED : "";
+            var refusal =
+                    incomingTransfer(servingState.slotMap(), beganAtMapVersion) == null ? TRANSFER_ENDED_ERROR : "";
             for (int slot = slots.nextSetBit(0); slot >= 0 && refusal.isEmpty(); slot = slots.nextSetBit(slot + 1)) {
                 refusal = deleteOldKeys(writer, slot);
             }
             // Check durability now as well as at the end, so that a long copy is not made in vain.
-            return refusal.isEmpty() && !awaitDurable(writer.lastWriteJournalPosition()) ? NOT_DURABLE : refusal;
+            return refusal.isEmpty() && !awaitDurable(writer.lastWriteJournalPosition()) ? NOT_DURABLE_ERROR : refusal;
         }
 
         /// Deletes keys that remain from an earlier attempt.
@@ -360,10 +361,10 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             return refusal;
         }
 
-        private String chargeAndRun(InternalClient writer) {
+        private String reserveHeapAndRunCommands(InternalClient writer) {
             long bytes = writer.parsedBytesMax();
             if (!awaitCondition(MEMORY_WAIT_TIMEOUT_NS, () -> parsedCommandsHeap.tryCharge(bytes))) {
-                return NO_MEMORY;
+                return NO_MEMORY_ERROR;
             }
             try {
                 return CompletableFuture.supplyAsync(
@@ -377,7 +378,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         private static String run(InternalClient writer) {
             try {
                 var error = ReplyReader.firstError(writer.runAndCollectRepliesWhile(DATABASE, Receiving::mayContinue));
-                return error.isEmpty() && Context.current().isCancelled() ? TRANSFER_ENDED : error;
+                return error.isEmpty() && Context.current().isCancelled() ? TRANSFER_ENDED_ERROR : error;
             } catch (IllegalArgumentException malformed) {
                 return ErrorText.of(malformed);
             } catch (InterruptedException ending) {
@@ -421,7 +422,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
         }
 
         private void releaseResources() {
-            releaseBuffer();
+            releaseBufferMemory();
             if (client != null) {
                 client.close();
                 client = null;
@@ -432,7 +433,7 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
     /// The transfer to this node's shard; null if there is none, or if this node is not the shard's master.
     private @Nullable SlotTransfer incomingTransfer(SlotMap slots, long beganAtMapVersion) {
         var own = slots.shardOfNode(slots.ownNodeId());
-        if (own == null || !slots.isMaster() || servingState.is(ServingState.REPLICA)) {
+        if (own == null || !slots.isMaster() || servingState.hasRestriction(ServingState.REPLICA)) {
             return null;
         }
         return slots.clusterMap().getTransfersList().stream()

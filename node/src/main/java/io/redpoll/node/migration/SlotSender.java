@@ -39,13 +39,13 @@ import org.jspecify.annotations.Nullable;
 /// One transfer of slots to the [SlotReceiver] of another master. Used by one thread.
 final class SlotSender implements AutoCloseable {
     /// How many elements are measured to estimate the size of a value.
-    private static final int SIZE_SAMPLES = 16;
+    private static final int SAMPLED_ELEMENTS = 16;
 
     private static final int MESSAGE_BYTES_MAX = 1 << 20;
-    private static final int CAUGHT_UP_BYTES_MAX = 64 << 10;
+    private static final int CAUGHT_UP_THRESHOLD_BYTES = 64 << 10;
 
     /// How often to check for cancellation while waiting for the target.
-    private static final long CANCEL_CHECK_MS = 10;
+    private static final long CANCEL_CHECK_INTERVAL_MS = 10;
 
     private final Keyspace keyspace;
     private final Journal journal;
@@ -110,7 +110,7 @@ final class SlotSender implements AutoCloseable {
             sendBufferedIfFull(rateLimit);
             sendKeys(selection.postponedKeys(), rateLimit);
             for (var name : selection.largeKeys()) {
-                sendInParts(slot, name);
+                sendValueInParts(slot, name);
             }
             sendJournalChanges();
             if (changes.hasManyStaleKeys()) {
@@ -128,7 +128,7 @@ final class SlotSender implements AutoCloseable {
         sendJournalChanges();
         var stale = changes.staleKeys();
         sendKeys(stale, noRateLimit);
-        return migrationBuffer.addedBytes() - before > CAUGHT_UP_BYTES_MAX || !stale.isEmpty();
+        return migrationBuffer.addedBytes() - before > CAUGHT_UP_THRESHOLD_BYTES || !stale.isEmpty();
     }
 
     private void sendJournalChanges() throws IOException, InterruptedException {
@@ -147,7 +147,7 @@ final class SlotSender implements AutoCloseable {
             do {
                 var slowCommand = lockSlot(slot);
                 try {
-                    keys = keys == null ? largestFirst(ofSlot.getValue()) : keys;
+                    keys = keys == null ? sortKeysLargestFirst(ofSlot.getValue()) : keys;
                     bufferNextKeys(keys);
                 } finally {
                     unlockSlot(slot, slowCommand);
@@ -160,9 +160,10 @@ final class SlotSender implements AutoCloseable {
     @SuppressWarnings("ArrayRecordComponent") // never compared
     private record SizedKey(byte[] name, long bytes) {}
 
-    private Queue<SizedKey> largestFirst(List<byte[]> names) {
+    private Queue<SizedKey> sortKeysLargestFirst(List<byte[]> names) {
         return names.stream()
-                .map(name -> new SizedKey(name, access.keys().memoryUsageBytes(keyBytes.copyOf(name), SIZE_SAMPLES)))
+                .map(name ->
+                        new SizedKey(name, access.keys().memoryUsageBytes(keyBytes.copyOf(name), SAMPLED_ELEMENTS)))
                 .sorted(Comparator.comparingLong(SizedKey::bytes).reversed())
                 .collect(Collectors.toCollection(ArrayDeque::new));
     }
@@ -184,7 +185,7 @@ final class SlotSender implements AutoCloseable {
     }
 
     /// Copies a large value, and unlocks its slot between the parts. If the copy breaks, the key stays stale.
-    private void sendInParts(int slot, byte[] name) throws IOException, InterruptedException {
+    private void sendValueInParts(int slot, byte[] name) throws IOException, InterruptedException {
         var copy = migrationBuffer.beginPartialCopy(keyBytes.copyOf(name), access);
         migrationBuffer.addUnlink(name);
         while (!copy.isCompleteOrAbandoned()) {
@@ -245,18 +246,18 @@ final class SlotSender implements AutoCloseable {
 
     private void sendPiece(ByteBuf piece, RateLimit withLimit) throws IOException, InterruptedException {
         int size = piece.readableBytes();
-        for (int at = 0, length; at < size && !receiverCall.isOver; at += length) {
+        for (int at = 0, length; at < size && !receiverCall.isEndedByTarget; at += length) {
             length = Math.min(MESSAGE_BYTES_MAX, size - at);
             // The journal is read only between two values, and keeps the writes of all slots until then.
             withLimit.acquire(length, () -> isCancelled.getAsBoolean() || changes.isFarBehind());
-            while (!receiverCall.isReady() && !receiverCall.isOver) {
+            while (!receiverCall.isReady() && !receiverCall.isEndedByTarget) {
                 if (Thread.interrupted()) {
                     throw new InterruptedException();
                 }
                 requireNotCancelled();
-                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_CHECK_MS));
+                LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(CANCEL_CHECK_INTERVAL_MS));
             }
-            if (!receiverCall.isOver) {
+            if (!receiverCall.isEndedByTarget) {
                 requests.onNext(SlotData.newBuilder()
                         .setCommands(UnsafeByteOperations.unsafeWrap(piece.nioBuffer(at, length)))
                         .setUnfinished(at + length < size)
@@ -271,7 +272,7 @@ final class SlotSender implements AutoCloseable {
     ///     migration was cancelled
     SlotsReceived confirm() throws IOException, InterruptedException {
         sendBuffered(noRateLimit);
-        if (!receiverCall.isOver) {
+        if (!receiverCall.isEndedByTarget) {
             requests.onNext(SlotData.newBuilder().setConfirm(true).build());
         }
         var received = receiverCall.pollAnswer();
@@ -299,7 +300,7 @@ final class SlotSender implements AutoCloseable {
         private volatile @Nullable ClientCallStreamObserver<SlotData> stream;
 
         /// Whether the target has ended the call.
-        private volatile boolean isOver;
+        private volatile boolean isEndedByTarget;
 
         @Override
         public void beforeStart(ClientCallStreamObserver<SlotData> beginning) {
@@ -311,10 +312,10 @@ final class SlotSender implements AutoCloseable {
             return stream != null && stream.isReady();
         }
 
-        /// The next answer; null if it does not arrive within [#CANCEL_CHECK_MS].
+        /// The next answer; null if it does not arrive within [#CANCEL_CHECK_INTERVAL_MS].
         @Nullable
         SlotsReceived pollAnswer() throws IOException, InterruptedException {
-            var answer = answers.poll(CANCEL_CHECK_MS, TimeUnit.MILLISECONDS);
+            var answer = answers.poll(CANCEL_CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
             if (answer == null) {
                 return null;
             }
@@ -325,14 +326,14 @@ final class SlotSender implements AutoCloseable {
         }
 
         void cancel() {
-            if (stream != null && !isOver) {
+            if (stream != null && !isEndedByTarget) {
                 stream.cancel("the transfer is over", null);
             }
         }
 
         @Override
         public void onNext(SlotsReceived received) {
-            if (isOver) {
+            if (isEndedByTarget) {
                 return;
             }
             if (received.getRefusal().isEmpty() && !answers.isEmpty()) {
@@ -355,7 +356,7 @@ final class SlotSender implements AutoCloseable {
         }
 
         private void endWithProblem(String problem) {
-            isOver = true;
+            isEndedByTarget = true;
             answers.add(new Answer(null, problem));
         }
     }

@@ -22,10 +22,10 @@ import java.util.stream.IntStream;
 public final class StaleKeyCleaner {
     private static final Logger LOG = Logger.getLogger(StaleKeyCleaner.class.getName());
     private static final int DATABASE = 0;
-    private static final int STOPPING_STATES = ServingState.REPLICA
+    private static final int STATES_BLOCKING_CLEANUP = ServingState.REPLICA
             | ServingState.LOADING
             | ServingState.ANY_WRITE_PAUSE
-            | ServingState.BETWEEN_MASTERS
+            | ServingState.MASTER_CHANGING
             | ServingState.DISK_FULL;
 
     private final ServingState servingState;
@@ -40,8 +40,8 @@ public final class StaleKeyCleaner {
     }
 
     /// Checks whether there are such copies, and deletes them on another thread. Called periodically.
-    public void tick() {
-        if (!servingState.is(STOPPING_STATES)
+    public void startCleanupIfNeeded() {
+        if (!servingState.hasRestriction(STATES_BLOCKING_CLEANUP)
                 && slotsWithStaleKeys().findAny().isPresent()
                 && isRunning.compareAndSet(false, true)) {
             Thread.ofPlatform().name("old copies").daemon().start(this::deleteAll);
@@ -88,7 +88,8 @@ public final class StaleKeyCleaner {
 
     /// Returns the number of deleted keys; 0 if the slot is empty or moving back, or if writes are stopped.
     private int deleteBatch(InternalClient client, int slot) throws InterruptedException {
-        if (servingState.slotMap().stateOf(slot) != SlotState.MOVED_AWAY || servingState.is(STOPPING_STATES)) {
+        if (servingState.slotMap().stateOf(slot) != SlotState.MOVED_AWAY
+                || servingState.hasRestriction(STATES_BLOCKING_CLEANUP)) {
             return 0;
         }
         int count = client.writeUnlink(DATABASE, slot);

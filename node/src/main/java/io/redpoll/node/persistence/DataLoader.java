@@ -223,7 +223,7 @@ public final class DataLoader {
 
     /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
     private boolean isRollback() {
-        return hasStarted && servingState.is(ServingState.REPLICA);
+        return hasStarted && servingState.hasRestriction(ServingState.REPLICA);
     }
 
     /// The progress of loading the RDB file.

@@ -152,7 +152,7 @@ public final class DataReloader {
     ///
     /// @return false in these cases, or if there is no complete file
     boolean reloadLocked() throws IOException {
-        if (MemoryCeiling.LIMIT_BYTES > 0 || servingState.is(ServingState.REPLICA)) {
+        if (MemoryCeiling.LIMIT_BYTES > 0 || servingState.hasRestriction(ServingState.REPLICA)) {
             return false;
         }
         return appendOnlyFile.withSettingsDeferred(currentWriter -> {
@@ -193,7 +193,7 @@ public final class DataReloader {
     /// get a LOADING error meanwhile. If the new data cannot be loaded, the process stops, because the old data
     /// is then only on disk. No snapshot may be in progress.
     public void loadAfterDeletion(Loading loading) throws IOException {
-        servingState.restrict(ServingState.LOADING);
+        servingState.addRestrictions(ServingState.LOADING);
         runOrStopProcess(() -> {
             keyspace.deleteAll();
             loading.run();
@@ -240,7 +240,7 @@ public final class DataReloader {
     }
 
     private boolean hasDiskRoomToClose(AofWriter currentWriter) {
-        return currentWriter.awaitAllRecordsWritten() && !servingState.is(ServingState.DISK_FULL);
+        return currentWriter.awaitAllRecordsWritten() && !servingState.hasRestriction(ServingState.DISK_FULL);
     }
 
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger

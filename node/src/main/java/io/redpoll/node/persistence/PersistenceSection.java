@@ -42,7 +42,7 @@ public final class PersistenceSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         var writer = recovery.appendOnlyFile().writer();
-        to.line("loading", servingState.is(ServingState.LOADING));
+        to.line("loading", servingState.hasRestriction(ServingState.LOADING));
         to.line("async_loading", 0);
         for (var name : FORK_FIELD_NAMES) {
             to.line(name, 0);
@@ -70,7 +70,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("aof_last_bgrewrite_status", rewriter.hasLastRewriteFailed() ? "err" : "ok");
         to.line("aof_rewrites", rewriter.completedCount());
         to.line("aof_rewrites_consecutive_failures", rewriter.consecutiveFailures());
-        to.line("aof_last_write_status", servingState.is(ServingState.DISK_FULL) ? "err" : "ok");
+        to.line("aof_last_write_status", servingState.hasRestriction(ServingState.DISK_FULL) ? "err" : "ok");
         to.line("aof_last_cow_size", 0);
         to.line("module_fork_in_progress", 0);
         to.line("module_fork_last_cow_size", 0);
@@ -87,7 +87,7 @@ public final class PersistenceSection implements InfoSection {
         var bytes = diskSpace.latestMeasurement();
         to.line("disk_free_bytes", bytes.free());
         to.line("disk_total_bytes", bytes.total());
-        if (servingState.is(ServingState.LOADING)) {
+        if (servingState.hasRestriction(ServingState.LOADING)) {
             recovery.loader().progress().writeInfoFields(to);
         }
     }

@@ -67,7 +67,7 @@ public final class Reload {
     }
 
     private void runExclusively(SnapshotStarter.Work<IOException> work) throws IOException {
-        if (servingState.is(ServingState.LOADING)) {
+        if (servingState.hasRestriction(ServingState.LOADING)) {
             throw new IOException("the data is still being loaded");
         }
         rewriter.cancel();

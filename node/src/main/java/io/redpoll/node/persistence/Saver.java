@@ -583,7 +583,7 @@ public final class Saver implements AutoCloseable {
     private void updateWriteRestriction(boolean failed) {
         var settings = config.get();
         if (failed && settings.stopsWritesOnError() && !settings.savePoints().isEmpty()) {
-            servingState.restrict(ServingState.SAVE_FAILED);
+            servingState.addRestrictions(ServingState.SAVE_FAILED);
         } else {
             servingState.liftRestrictions(ServingState.SAVE_FAILED);
         }

@@ -34,7 +34,7 @@ final class CurrentRole {
     }
 
     /// The master that a replica names to clients, even without a link. Its host is empty if none is known.
-    Master reportedMaster() {
+    Master masterReportedToClients() {
         var link = links.currentLink();
         return link != null
                 ? link.master()
@@ -66,7 +66,7 @@ final class CurrentRole {
         return link != null
                 && link.master().id().equals(masterId)
                 && link.linkState() == FeedReceiver.Link.CONNECTED
-                && link.isCaughtUp();
+                && link.hasCompleteCopy();
     }
 
     /// Whether this node is not in a cluster, was the last master that it knows of, and waits for an election or for
@@ -77,7 +77,7 @@ final class CurrentRole {
         return !hasMaster
                 && epoch > 0
                 && epoch == masterState.epoch()
-                && !data.state().isClusterEnabled();
+                && !data.servingState().isClusterEnabled();
     }
 
     /// The source of the journal that replicas get from this node; null if this node cannot serve replicas now.

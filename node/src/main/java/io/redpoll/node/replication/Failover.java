@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class Failover {
     private static final Logger LOG = Logger.getLogger(Failover.class.getName());
     private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(1);
-    private static final long PAUSE_MS_MAX = TimeUnit.DAYS.toMillis(1);
+    private static final long WRITE_PAUSE_MS_MAX = TimeUnit.DAYS.toMillis(1);
     private static final long RPC_TIMEOUT_SECONDS = 5;
     private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(200);
     private static final String ABORTED_MESSAGE = "FAILOVER was aborted: no replica was promoted";
@@ -129,7 +129,7 @@ final class Failover {
 
     private void run(FailoverOptions options) {
         try {
-            var successor = awaitSuccessor(options);
+            var successor = awaitCaughtUpReplica(options);
             if (successor == null) {
                 handOver.resumeWrites();
                 return;
@@ -145,11 +145,11 @@ final class Failover {
     }
 
     /// Pauses writes, and waits for a replica that has all of them; null after the timeout or a cancellation.
-    private @Nullable GrpcReplica awaitSuccessor(FailoverOptions options) {
+    private @Nullable GrpcReplica awaitCaughtUpReplica(FailoverOptions options) {
         long beganNs = data.monotonicClock().nowNs();
         long limitNs = options.timeoutMs() == 0 ? Long.MAX_VALUE : TimeUnit.MILLISECONDS.toNanos(options.timeoutMs());
         BooleanSupplier isOverdue = () -> data.monotonicClock().nowNs() - beganNs >= limitNs;
-        if (!handOver.pauseWrites(PAUSE_MS_MAX, () -> isAborted || isOverdue.getAsBoolean())) {
+        if (!handOver.pauseWrites(WRITE_PAUSE_MS_MAX, () -> isAborted || isOverdue.getAsBoolean())) {
             LOG.log(Level.WARNING, "FAILOVER: cancelled while it waited for a slow command");
             return null;
         }
@@ -198,7 +198,7 @@ final class Failover {
             var request = TakeOverRequest.newBuilder()
                     .setMasterId(identity.nodeId())
                     .setEpoch(epoch)
-                    .setCoordinator(role.newOwnCoordinatorName())
+                    .setCoordinator(role.newCoordinatorNameForSelf())
                     .setOffset(successor.receivedPosition())
                     .build();
             if (!requestTakeOver(channel, request)) {
@@ -209,7 +209,7 @@ final class Failover {
             channel.shutdownNow();
         }
         // Only by its address, so that a node stays its replica if it hands over in turn without redirecting that node.
-        var master = Master.atAddress(successor.host(), successor.port()).withoutDataReplacement();
+        var master = Master.atAddress(successor.host(), successor.port()).forbiddingDataReplacement();
         synchronized (role) {
             role.follow(master);
         }
@@ -290,8 +290,8 @@ final class Failover {
         var host = ownAddress.host().isEmpty()
                 ? NodeAnnouncement.localAddressTowards(new HostAndPort(replica.host(), replica.port()))
                 : ownAddress.host();
-        var address = Master.atAddress(host, ownAddress.port()).withoutDataReplacement();
-        var redirection = renewRedirectContext();
+        var address = Master.atAddress(host, ownAddress.port()).forbiddingDataReplacement();
+        var redirection = resetRedirectRetries();
         Thread.ofVirtual().name("follow again").start(redirection.wrap(() -> {
             while (!redirection.isCancelled()
                     && role.isMasterInEpoch(epoch)
@@ -309,14 +309,14 @@ final class Failover {
     private void beginNewerEpoch(long epoch) throws IOException {
         synchronized (role) {
             if (role.isMaster() || (links.currentLink() == null && identity.promisedEpoch() < epoch)) {
-                replicas.endAll("a failover was not completed");
-                role.becomeMaster(epoch, role.newOwnCoordinatorName());
+                replicas.disconnectAll("a failover was not completed");
+                role.becomeMaster(epoch, role.newCoordinatorNameForSelf());
             }
         }
     }
 
     /// Cancels the retries after the former failover, so that their threads cannot pile up.
-    private synchronized Context renewRedirectContext() {
+    private synchronized Context resetRedirectRetries() {
         redirectRetryContext.cancel(null);
         redirectRetryContext = Context.ROOT.withCancellation();
         return redirectRetryContext;

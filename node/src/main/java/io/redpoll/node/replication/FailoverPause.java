@@ -24,9 +24,9 @@ public final class FailoverPause {
     private final Pauses pauses;
     private final ScheduledExecutorService timer;
 
-    private long writePauseNumber;
+    private long writePauseId;
     private @Nullable Future<?> pauseTimeout;
-    private long electionWaitNumber;
+    private long electionWaitId;
     private boolean isMasterKnown = true;
 
     public FailoverPause(ServingState state, Pauses pauses, ScheduledExecutorService timer) {
@@ -43,9 +43,9 @@ public final class FailoverPause {
     synchronized long pauseWrites(long milliseconds, boolean alsoReads) {
         pauses.beginPause(
                 alsoReads
-                        ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS
+                        ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING
                         : ServingState.PAUSED_FOR_HAND_OVER);
-        long number = ++writePauseNumber;
+        long number = ++writePauseId;
         if (pauseTimeout != null) {
             pauseTimeout.cancel(false);
         }
@@ -55,33 +55,33 @@ public final class FailoverPause {
 
     /// Ends the pause that [#pauseWrites(long, boolean)] began, so that writes continue.
     synchronized void endWritePause() {
-        endWritePause(writePauseNumber);
+        endWritePause(writePauseId);
     }
 
     /// Ends the pause with this number, unless another one has replaced it.
     synchronized void endWritePause(long number) {
-        if (number == writePauseNumber) {
+        if (number == writePauseId) {
             pauses.endPause(
                     isMasterKnown
-                            ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS
+                            ? ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING
                             : ServingState.PAUSED_FOR_HAND_OVER);
         }
     }
 
     /// Called when it becomes unknown which node is the master, before anything else changes.
-    synchronized void begin() {
+    synchronized void onMasterUnknown() {
         if (isMasterKnown) {
             isMasterKnown = false;
-            pauses.beginPause(ServingState.BETWEEN_MASTERS);
-            long number = ++electionWaitNumber;
+            pauses.beginPause(ServingState.MASTER_CHANGING);
+            long number = ++electionWaitId;
             timer.schedule(() -> timeOutElectionWait(number), ELECTION_WAIT_MS_MAX, TimeUnit.MILLISECONDS);
         }
     }
 
     /// Called when this node is not the master any more: commands that were paused now wait for the next master.
     synchronized void onSteppedDown() {
-        writePauseNumber++;
-        if (state.is(ServingState.BETWEEN_MASTERS)) {
+        writePauseId++;
+        if (state.hasRestriction(ServingState.MASTER_CHANGING)) {
             state.liftRestrictions(ServingState.PAUSED_FOR_HAND_OVER);
         } else {
             pauses.endPause(ServingState.PAUSED_FOR_HAND_OVER);
@@ -89,16 +89,16 @@ public final class FailoverPause {
     }
 
     private synchronized void timeOutElectionWait(long number) {
-        if (number == electionWaitNumber) {
-            pauses.endPause(ServingState.BETWEEN_MASTERS);
+        if (number == electionWaitId) {
+            pauses.endPause(ServingState.MASTER_CHANGING);
         }
     }
 
     /// Called when it is known which node is the master.
     synchronized void onMasterKnown() {
         isMasterKnown = true;
-        electionWaitNumber++;
-        writePauseNumber++;
-        pauses.endPause(ServingState.PAUSED_FOR_HAND_OVER | ServingState.BETWEEN_MASTERS);
+        electionWaitId++;
+        writePauseId++;
+        pauses.endPause(ServingState.PAUSED_FOR_HAND_OVER | ServingState.MASTER_CHANGING);
     }
 }

@@ -20,7 +20,7 @@ public final class FullDiskFailover {
     private final WatchingSentinels sentinels;
 
     /// Since when a failover has been useful, or since when the last request is over.
-    private long waitingSinceNs;
+    private long gracePeriodStartNs;
 
     private volatile boolean isRequestInFlight;
     private volatile String lastRefusal = "";
@@ -30,28 +30,29 @@ public final class FullDiskFailover {
         this.member = member;
         this.controlLink = controlLink;
         this.sentinels = sentinels;
-        waitingSinceNs = member.data().monotonicClock().nowNs();
+        gracePeriodStartNs = member.data().monotonicClock().nowNs();
     }
 
     /// Called periodically, always by the same thread.
     public void tick() {
         long nowNs = member.data().monotonicClock().nowNs();
         if (isRequestInFlight || !wouldFailoverHelp()) {
-            waitingSinceNs = nowNs;
-        } else if (nowNs - waitingSinceNs > GRACE_PERIOD_NS) {
-            waitingSinceNs = nowNs;
+            gracePeriodStartNs = nowNs;
+        } else if (nowNs - gracePeriodStartNs > GRACE_PERIOD_NS) {
+            gracePeriodStartNs = nowNs;
             isRequestInFlight = true;
             Thread.ofVirtual().name("full disk failover").start(this::requestFailover);
         }
     }
 
     private boolean wouldFailoverHelp() {
-        if (!member.data().state().is(ServingState.DISK_FULL) || !member.isMaster()) {
+        if (!member.data().servingState().hasRestriction(ServingState.DISK_FULL) || !member.isMaster()) {
             return false;
         }
         var strict = member.strictConfig();
         int needed = strict.requiresDiskDurability() ? 1 + strict.requiredReplicas() : 1;
-        return member.replicas().countNodesWithFreeDisk() >= needed && (controlLink != null || !sentinels.isEmpty());
+        return member.replicas().countGrpcReplicasWithFreeDisk() >= needed
+                && (controlLink != null || !sentinels.isEmpty());
     }
 
     private void requestFailover() {

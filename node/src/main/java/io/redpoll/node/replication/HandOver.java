@@ -11,7 +11,7 @@ import java.util.function.BooleanSupplier;
 /// replica can catch up. Safe for any thread.
 final class HandOver {
     /// How long a hand-over waits for replicas to confirm earlier replies.
-    private static final long CONFIRMATION_NS_MAX = TimeUnit.MILLISECONDS.toNanos(300);
+    private static final long REPLICA_ACK_TIMEOUT_NS = TimeUnit.MILLISECONDS.toNanos(300);
 
     private final LocalData data;
     private final WriteBarrier writeBarrier;
@@ -43,9 +43,9 @@ final class HandOver {
         if (!writeBarrier.awaitRunningWrites(isCancelled)) {
             return false;
         }
-        replicas.quorum().askForAcknowledgements(data.monotonicClock().nowNs());
+        replicas.quorum().requestImmediateAcks(data.monotonicClock().nowNs());
         if (isStrict) {
-            strictGate.awaitHeldReplies(CONFIRMATION_NS_MAX);
+            strictGate.awaitHeldReplies(REPLICA_ACK_TIMEOUT_NS);
         }
         return true;
     }

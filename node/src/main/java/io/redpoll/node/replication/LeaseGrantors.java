@@ -28,7 +28,7 @@ final class LeaseGrantors implements WriteLease.Grantors {
 
     @Override
     public void askReplicasToRenew(long nowNs) {
-        replicas.quorum().confirm(nowNs);
+        replicas.quorum().requestConfirmations(nowNs);
     }
 
     @Override

@@ -24,9 +24,9 @@ final class LostWritesCheck {
     /// The end of the journal after the restart; null if there is nothing to check.
     private volatile @Nullable Position positionAtRestart;
 
-    private volatile long pauseNumber;
+    private volatile long writePauseId;
     private volatile boolean wasEmptyAtRestart;
-    private volatile String newerReplicaId = "";
+    private volatile String replicaIdWithNewerWrites = "";
 
     LostWritesCheck(LocalData data, NodeIdentity identity, FailoverPause failoverPause) {
         this.data = data;
@@ -35,15 +35,15 @@ final class LostWritesCheck {
     }
 
     /// Called when the master has begun its epoch, before clients can write.
-    void begin() {
-        pauseNumber = failoverPause.pauseWrites(REPLICA_WAIT_MS, false);
+    void recordRestartPosition() {
+        writePauseId = failoverPause.pauseWrites(REPLICA_WAIT_MS, false);
         wasEmptyAtRestart = data.keyCount() == 0;
-        positionAtRestart = data.position();
+        positionAtRestart = data.journalPosition();
     }
 
     /// Whether the master has taken no write since its restart.
     boolean isUnchangedSinceRestart() {
-        return data.position().equals(positionAtRestart);
+        return data.journalPosition().equals(positionAtRestart);
     }
 
     /// Whether the master has restarted without keys, and has taken no write since. It must not replace a successor.
@@ -52,8 +52,8 @@ final class LostWritesCheck {
     }
 
     /// The id of the replica that may have newer writes; empty if there is none, or if the journal has changed since.
-    String newerReplicaId() {
-        return newerReplicaId.isEmpty() || !isUnchangedSinceRestart() ? "" : newerReplicaId;
+    String replicaIdWithNewerWrites() {
+        return replicaIdWithNewerWrites.isEmpty() || !isUnchangedSinceRestart() ? "" : replicaIdWithNewerWrites;
     }
 
     /// Compares the journal of a replica with the master's. If it has just the loaded writes, the pause ends.
@@ -70,9 +70,9 @@ final class LostWritesCheck {
         // Only an election can compare files without a history.
         boolean mayBeNewer = replica.getHistoryCount() == 0 ? replica.getHasKeys() : common < replica.getOffset();
         if (mayBeNewer) {
-            newerReplicaId = replica.getNodeId();
+            replicaIdWithNewerWrites = replica.getNodeId();
         } else if (common == journal.epochs().starts().getLast().offset()) {
-            failoverPause.endWritePause(pauseNumber);
+            failoverPause.endWritePause(writePauseId);
         }
         return mayBeNewer;
     }

@@ -47,7 +47,7 @@ final class MasterLinks implements AutoCloseable {
 
     private volatile Consumer<Publication> onPublication = publication -> {};
     private volatile @Nullable MasterLink currentLink;
-    private volatile boolean wasCaughtUp;
+    private volatile boolean hadCompleteCopy;
     private volatile long stoppedAtNs;
 
     MasterLinks(
@@ -73,7 +73,7 @@ final class MasterLinks implements AutoCloseable {
     }
 
     /// Sets the listener for messages that are published on the master.
-    void onPublication(Consumer<Publication> listener) {
+    void setPublicationListener(Consumer<Publication> listener) {
         onPublication = listener;
     }
 
@@ -84,23 +84,23 @@ final class MasterLinks implements AutoCloseable {
     }
 
     /// Creates a link, but does not start it. There must be no current link.
-    MasterLink open(Master master) {
+    MasterLink createLink(Master master) {
         MasterLink opened;
         data.recovery().missingWrites().beforeReplicating();
         if (master.mayReplaceData()) {
-            wasCaughtUp = false; // the data here may have nothing to do with this master
+            hadCompleteCopy = false; // the data here may have nothing to do with this master
         }
         if (master.usesPsync()) {
-            opened = redisMasters.createLink(master, wasCaughtUp, dataLossPolicy);
+            opened = redisMasters.createLink(master, hadCompleteCopy, dataLossPolicy);
         } else {
             LOG.log(Level.INFO, "Connecting to MASTER {0}", master);
-            opened = openGrpc(master);
+            opened = createGrpcLink(master);
         }
         currentLink = opened;
         return opened;
     }
 
-    private GrpcLink openGrpc(Master master) {
+    private GrpcLink createGrpcLink(Master master) {
         long timeoutMs = TimeUnit.SECONDS.toMillis(config.get().timeoutSeconds());
         var settings = new FeedReceiver.Settings(
                 ownAddress.host(),
@@ -120,12 +120,12 @@ final class MasterLinks implements AutoCloseable {
                         transport,
                         data.journal(),
                         identity,
-                        data.state().isClusterEnabled(),
+                        data.servingState().isClusterEnabled(),
                         lease,
                         settings,
                         data.monotonicClock(),
                         master,
-                        wasCaughtUp));
+                        hadCompleteCopy));
     }
 
     /// Ends the link, if there is one. Returns when nothing more is applied.
@@ -134,33 +134,33 @@ final class MasterLinks implements AutoCloseable {
         if (link != null) {
             link.stop();
             dataLossPolicy.reset();
-            wasCaughtUp = link.isCaughtUp();
+            hadCompleteCopy = link.hasCompleteCopy();
             stoppedAtNs = data.monotonicClock().nowNs();
             currentLink = null;
-            data.state().setMasterAddress("");
+            data.servingState().setMasterAddress("");
         }
     }
 
     /// Whether there has been no link for this long.
-    boolean isStoppedFor(long ns) {
+    boolean hasHadNoLinkFor(long ns) {
         return currentLink == null && data.monotonicClock().nowNs() - stoppedAtNs > ns;
     }
 
     /// Whether this node has a complete copy of the shard's data as of some moment, however long ago.
-    boolean isCaughtUp() {
+    boolean hasCompleteCopy() {
         var link = currentLink;
-        return link == null ? wasCaughtUp : link.isCaughtUp();
+        return link == null ? hadCompleteCopy : link.hasCompleteCopy();
     }
 
-    void setCaughtUp(boolean isCaughtUp) {
-        wasCaughtUp = isCaughtUp;
+    void setHasCompleteCopy(boolean isCaughtUp) {
+        hadCompleteCopy = isCaughtUp;
     }
 
     /// Called when more of this node's append-only file is on disk.
-    void onDurable() {
+    void onAofSynced() {
         var link = currentLink;
         if (link != null) {
-            link.onDurable();
+            link.onAofSynced();
         }
     }
 

@@ -65,8 +65,8 @@ final class ReplicaAdmission {
     }
 
     /// Only a node of the cluster may make its master step down, or acknowledge writes as one of its replicas.
-    boolean needsClusterRight(Hello hello) {
-        var state = data.state();
+    boolean needsClusterPermission(Hello hello) {
+        var state = data.servingState();
         return state.isClusterEnabled()
                 && (role.isSupersededBy(hello) || state.slotMap().node(hello.getNodeId()) != null);
     }
@@ -76,7 +76,7 @@ final class ReplicaAdmission {
     ///
     /// @param host the replica's address
     @Nullable
-    Refusal checkAdmission(Hello hello, String host) {
+    Refusal findRefusal(Hello hello, String host) {
         roleChanges.onReplicaHello(hello);
         if (hello.getNodeId().equals(identity.nodeId())) {
             return buildRefusal("it has the ID of this node: each node needs a directory of its own (dir)");
@@ -130,7 +130,7 @@ final class ReplicaAdmission {
     /// Sentinels find only the direct replicas of the master, so they would never elect such a replica.
     private boolean allowsChainedReplica(Hello hello) {
         return hello.getAcceptsReplica()
-                && !data.state().isClusterEnabled()
+                && !data.servingState().isClusterEnabled()
                 && (hello.getNeverElected() || !hasSentinels.getAsBoolean());
     }
 

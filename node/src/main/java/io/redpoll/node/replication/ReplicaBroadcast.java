@@ -32,7 +32,7 @@ public final class ReplicaBroadcast implements Broadcast {
         if (replicas.isEmpty()) {
             return;
         }
-        forward(Publications.of(channel, message, sharded));
+        forward(Publications.copyOf(channel, message, sharded));
     }
 
     /// Forwards a message to this node's replicas. It was published on this node, or on its master.

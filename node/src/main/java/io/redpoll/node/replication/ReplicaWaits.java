@@ -41,28 +41,28 @@ final class ReplicaWaits implements AcknowledgementListener {
     ///
     /// @param timeoutMs 0 for no timeout
     void awaitReplicas(Session session, int replicas, long timeoutMs) {
-        begin(new Wait(session, false, 0, replicas), timeoutMs);
+        blockSession(new Wait(session, false, 0, replicas), timeoutMs);
     }
 
     /// Like [#awaitReplicas(Session, int, long)], for WAITAOF.
     void awaitDurable(Session session, int local, int replicas, long timeoutMs) {
-        begin(new Wait(session, true, local, replicas), timeoutMs);
+        blockSession(new Wait(session, true, local, replicas), timeoutMs);
     }
 
-    private void begin(Wait wait, long timeoutMs) {
+    private void blockSession(Wait wait, long timeoutMs) {
         wait.session.beginWait(wait);
         waits.add(wait);
         if (wait.replicas > 0) {
             // Replicas otherwise acknowledge only periodically.
             connectedReplicas
                     .quorum()
-                    .askForAcknowledgements(data.monotonicClock().nowNs());
+                    .requestImmediateAcks(data.monotonicClock().nowNs());
             psyncReplicas.askForAcknowledgements(wait.position);
         }
         if (timeoutMs > 0) {
             wait.timeout = wait.session.connection().schedule(() -> wait.end(null), timeoutMs);
         }
-        if (wait.isOver()) {
+        if (wait.isReadyToReply()) {
             wait.end(null);
         }
     }
@@ -73,7 +73,7 @@ final class ReplicaWaits implements AcknowledgementListener {
             return;
         }
         for (var wait : waits) {
-            if (wait.isOver()) {
+            if (wait.isReadyToReply()) {
                 wait.end(null);
             }
         }
@@ -112,7 +112,7 @@ final class ReplicaWaits implements AcknowledgementListener {
             this.replicas = replicas;
         }
 
-        boolean isOver() {
+        boolean isReadyToReply() {
             return durable
                     ? lacksFile() || (local(position) >= local && connectedReplicas.durable(position) >= replicas)
                     : connectedReplicas.received(position) >= replicas;
@@ -136,13 +136,13 @@ final class ReplicaWaits implements AcknowledgementListener {
             session.connection().execute(() -> {
                 cancelTimeout();
                 if (session.currentWait() == this) {
-                    session.replyAndWake(reply -> write(reply, error));
+                    session.replyAndWake(reply -> writeReply(reply, error));
                 }
             });
             return true;
         }
 
-        private void write(RespWriter reply, @Nullable CommandException error) {
+        private void writeReply(RespWriter reply, @Nullable CommandException error) {
             if (error != null) {
                 reply.error(error.wireBytes());
             } else if (lacksFile()) {

@@ -84,7 +84,7 @@ public final class ReplicationCommands implements Family {
     /// Redis's sentinels send it in a transaction: then the reply is sent at once, and the client's next command
     /// waits instead.
     void replicaof(Call call) {
-        if (data.state().isClusterEnabled()) {
+        if (data.servingState().isClusterEnabled()) {
             throw CommandException.REPLICAOF_IN_CLUSTER;
         }
         if (masterFailover.state() != Failover.State.NO_FAILOVER && currentRole.masterLink() == null) {
@@ -173,7 +173,7 @@ public final class ReplicationCommands implements Family {
 
     /// Replies with OK as soon as writes are paused so that the replica can catch up. INFO shows the further progress.
     void failover(Call call) {
-        if (data.state().isClusterEnabled()) {
+        if (data.servingState().isClusterEnabled()) {
             throw CommandException.error("FAILOVER not allowed in cluster mode.");
         }
         if (call.count() == 2 && call.at(1).is("ABORT")) {
@@ -285,7 +285,7 @@ public final class ReplicationCommands implements Family {
         }
         var link = currentRole.masterLink();
         offset = link == null ? offset : link.replicationOffset(data.journal());
-        var master = currentRole.reportedMaster();
+        var master = currentRole.masterReportedToClients();
         reply.array(5);
         reply.bulk("slave");
         reply.bulk(master.host());

@@ -32,7 +32,7 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
     private static final int SEND_BUFFER_BYTES = (int) Math.min(1 << 20, HeapBudget.PEERS.bytesMax() / 16);
 
     /// Further streams get an eighth of that, because small messages take several times their size on the heap.
-    private static final int FULL_BUFFER_STREAMS_MAX = 4;
+    private static final int STREAMS_WITH_LARGE_BUFFER_MAX = 4;
 
     /// The limit for a node ID, which appears in INFO and in the log.
     private static final int NODE_ID_LENGTH_MAX = 255;
@@ -62,7 +62,8 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
         int count = streamCount.incrementAndGet();
         var receiver = new ReplicaMessages(replicaStream, PeerConnection.current());
         Context.current().addListener(over -> receiver.releaseReference(), Runnable::run);
-        replicaStream.setOnReadyThreshold(count <= FULL_BUFFER_STREAMS_MAX ? SEND_BUFFER_BYTES : SEND_BUFFER_BYTES / 8);
+        replicaStream.setOnReadyThreshold(
+                count <= STREAMS_WITH_LARGE_BUFFER_MAX ? SEND_BUFFER_BYTES : SEND_BUFFER_BYTES / 8);
         // With a handler, sending to a replica that has disconnected is not an error.
         replicaStream.setOnCancelHandler(receiver::onDisconnected);
         replicaStream.setOnReadyHandler(receiver::onReady);
@@ -117,7 +118,7 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
                 hasHello = true;
                 Thread.startVirtualThread(() -> {
                     try {
-                        begin(message.getHello()); // it may wait for a change of the role
+                        handleHello(message.getHello()); // it may wait for a change of the role
                     } finally {
                         releaseReference();
                     }
@@ -136,14 +137,14 @@ final class ReplicationGrpcService extends ReplicationGrpc.ReplicationImplBase {
             }
         }
 
-        private void begin(Hello hello) {
+        private void handleHello(Hello hello) {
             var host = hello.getHost().isEmpty() ? peer.peerIp() : hello.getHost();
             if (!HostAndPort.isValid(host, hello.getPort()) || hello.getNodeId().length() > NODE_ID_LENGTH_MAX) {
                 refuse(admission.buildRefusal("its address is invalid, or its ID is too long"));
                 return;
             }
-            var denial = admission.needsClusterRight(hello) ? peer.user().permissionError(Right.CLUSTER) : null;
-            var refusal = denial == null ? admission.checkAdmission(hello, host) : admission.buildRefusal(denial);
+            var denial = admission.needsClusterPermission(hello) ? peer.user().permissionError(Right.CLUSTER) : null;
+            var refusal = denial == null ? admission.findRefusal(hello, host) : admission.buildRefusal(denial);
             var admitted = refusal == null ? admission.register(hello, host, replicaStream, peer.eventLoop()) : null;
             if (admitted == null) {
                 refuse(refusal == null ? admission.buildRefusal("not the master") : refusal);

@@ -59,33 +59,33 @@ final class ReplicationSection implements InfoSection {
         boolean isMaster = role.isReportedAsMaster();
         to.line("role", isMaster ? "master" : "slave");
         if (!isMaster) {
-            writeLink(to);
+            writeReplicaRoleFields(to);
         }
         writeReplicas(to);
         writeJournal(to);
     }
 
-    private void writeLink(InfoLines to) {
+    private void writeReplicaRoleFields(InfoLines to) {
         var link = role.masterLink();
         var config = replicationConfig.get();
-        var master = role.reportedMaster();
+        var master = role.masterReportedToClients();
         to.line("master_host", master.host());
         to.line("master_port", master.port());
         if (link == null) {
             to.line("master_link_status", "down");
         } else {
-            writeLink(link, to);
+            writeMasterLinkFields(link, to);
         }
         to.line("slave_priority", config.replicaPriority());
         to.line("slave_read_only", 1);
         to.line("replica_announced", config.isReplicaAnnounced());
     }
 
-    private void writeLink(MasterLink link, InfoLines to) {
+    private void writeMasterLinkFields(MasterLink link, InfoLines to) {
         var state = link.linkState();
         boolean isUp = state == FeedReceiver.Link.CONNECTED;
         to.line("master_link_status", isUp ? "up" : "down");
-        to.line("master_last_io_seconds_ago", isUp ? secondsSince(link.heardAtNs()) : -1);
+        to.line("master_last_io_seconds_ago", isUp ? secondsSince(link.lastHeardAtNs()) : -1);
         to.line("master_sync_in_progress", state == FeedReceiver.Link.SYNC);
         long offset = link.replicationOffset(data.journal());
         to.line("slave_read_repl_offset", offset);
@@ -119,7 +119,7 @@ final class ReplicationSection implements InfoSection {
                                     replica.port(),
                                     replica.stage().infoName(),
                                     replica.receivedPosition(),
-                                    secondsSince(replica.heardAtNs())));
+                                    secondsSince(replica.lastHeardAtNs())));
         }
     }
 
@@ -139,18 +139,18 @@ final class ReplicationSection implements InfoSection {
         to.line("repl_backlog_histlen", journal.isRecording() ? end - from : 0);
         to.line("epoch", journal.epochs().epoch());
         to.line("durable_offset", journal.file().durable());
-        to.line("cut_off", data.state().is(ServingState.LEASE_EXPIRED));
+        to.line("cut_off", data.servingState().hasRestriction(ServingState.LEASE_EXPIRED));
         to.line("undone_bytes", data.recovery().reloader().rolledBackBytes());
         to.line("undone_file", data.recovery().reloader().rolledBackWritesFile());
-        writeStrict(to);
+        writeStrictModeFields(to);
     }
 
-    private void writeStrict(InfoLines to) {
+    private void writeStrictModeFields(InfoLines to) {
         var config = strictGate.config();
         to.line("replication_mode", config.isStrict() ? "strict" : "async");
         if (config.isStrict()) {
             to.line("strict_replicas", config.requiredReplicas());
-            to.line("strict_state", servingChecks.strictState());
+            to.line("strict_state", servingChecks.strictModeStatus());
         }
     }
 

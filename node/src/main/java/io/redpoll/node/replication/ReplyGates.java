@@ -41,9 +41,14 @@ final class ReplyGates implements AcknowledgementListener {
         strictAgreement = new StrictAgreement(connectedReplicas.quorum(), journal, isMonitored, data.monotonicClock());
         var journalGate = new JournalGate(journal, data.recovery().appendOnlyFile()::isForRewriteOnly);
         strictGate = new StrictGate(
-                journal, connectedReplicas.quorum(), journalGate, strictAgreement, data.state(), data.monotonicClock());
+                journal,
+                connectedReplicas.quorum(),
+                journalGate,
+                strictAgreement,
+                data.servingState(),
+                data.monotonicClock());
         writeLease = new WriteLease(
-                data.state(),
+                data.servingState(),
                 identity::shardId,
                 new LeaseGrantors(connectedReplicas, sentinels),
                 data.monotonicClock());
@@ -82,14 +87,14 @@ final class ReplyGates implements AcknowledgementListener {
     /// configured, and a replica that can be elected has it. If the cluster map lists no replicas, the append-only
     /// file must have it, if there is one.
     boolean isCrashSafe(long position) {
-        connectedReplicas.quorum().askForAcknowledgements(data.monotonicClock().nowNs());
-        var replicas = data.state().slotMap().ownReplicaIds();
+        connectedReplicas.quorum().requestImmediateAcks(data.monotonicClock().nowNs());
+        var replicas = data.servingState().slotMap().ownReplicaIds();
         var file = data.journal().file();
         return strictGate.areWritesSafeUpTo(position)
                 && (replicas.isEmpty()
                         ? !file.hasFile() || position <= file.writtenPosition()
                         : connectedReplicas.hasAnyCandidateReceived(
-                                position, replicas, strictAgreement.configuredReplicaCount() > 0));
+                                position, replicas, strictAgreement.configuredAckCount() > 0));
     }
 
     StrictConfig strictConfig() {

@@ -109,8 +109,8 @@ public final class ResetCommands implements Family {
             if (keysLeft != null) {
                 return keysLeft;
             }
-            var refusal = removeSelfFromMap(link);
-            var slots = data.state().slotMap();
+            var refusal = removeSelfFromClusterMap(link);
+            var slots = data.servingState().slotMap();
             // Another client may have just removed this node by CLUSTER FORGET.
             return refusal == null || slots.node(slots.ownNodeId()) == null ? roleChanges.leaveShard() : refusal;
         } finally {
@@ -122,12 +122,12 @@ public final class ResetCommands implements Family {
         if (masterState.isMaster()) {
             return deleteLeftoverKeys.apply(RoleChanges.RESET_WITH_KEYS_ERROR);
         }
-        boolean awaitsElection = data.state().slotMap().isMaster();
+        boolean awaitsElection = data.servingState().slotMap().isMaster();
         return awaitsElection && data.keyCount() > 0 ? RoleChanges.RESET_WITH_KEYS_ERROR : null;
     }
 
-    private @Nullable String removeSelfFromMap(ControlLink link) throws IOException {
-        var slots = data.state().slotMap();
+    private @Nullable String removeSelfFromClusterMap(ControlLink link) throws IOException {
+        var slots = data.servingState().slotMap();
         var own = slots.shardOfNode(slots.ownNodeId());
         if (own == null) {
             return null;
@@ -137,7 +137,7 @@ public final class ResetCommands implements Family {
             return null;
         }
         if (slots.isMaster() && own.getReplicasCount() > 0) {
-            var reply = link.handOver(HandOverRequest.newBuilder()
+            var reply = link.handOverShard(HandOverRequest.newBuilder()
                             .setNodeId(slots.ownNodeId())
                             .setGoal(HandOverGoal.TO_GO)
                             .build())
@@ -154,7 +154,7 @@ public final class ResetCommands implements Family {
                                     .addAllSlots(own.getSlotsList())
                                     .setRemove(true)));
             // A retry is refused if the first attempt has succeeded without an answer.
-            var now = data.state().slotMap().shardOfNode(slots.ownNodeId());
+            var now = data.servingState().slotMap().shardOfNode(slots.ownNodeId());
             if (refusal != null && now != null && now.getSlotsCount() > 0) {
                 return refusal;
             }

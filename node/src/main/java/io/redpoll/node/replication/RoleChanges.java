@@ -47,7 +47,7 @@ final class RoleChanges {
     private final BooleanSupplier hasSentinels;
 
     /// Guarded by the monitor of the role.
-    private StartFiles startFiles = StartFiles.NONE;
+    private StartFiles startupFiles = StartFiles.NONE;
 
     private volatile boolean isClosed;
 
@@ -83,20 +83,20 @@ final class RoleChanges {
     /// role before the restart, or the configured one.
     ///
     /// @param loaded what was found on disk; null without an append-only file
-    void start(@Nullable AofLoadResult loaded) throws IOException {
+    void setInitialRole(@Nullable AofLoadResult loaded) throws IOException {
         synchronized (role) {
-            startFiles = StartFiles.of(loaded, data, identity, replyGates.strictConfig());
-            masterLinks.setCaughtUp(startFiles.areComplete());
+            startupFiles = StartFiles.of(loaded, data, identity, replyGates.strictConfig());
+            masterLinks.setHasCompleteCopy(startupFiles.areComplete());
             if (loaded != null && loaded.isEdited()) {
                 epochPersistence.markAofEdited();
             }
-            if (!data.state().isClusterEnabled()) {
-                replyGates.writeLease().holdRepliesUntilTerms();
+            if (!data.servingState().isClusterEnabled()) {
+                replyGates.writeLease().holdRepliesUntilTermsArrive();
                 standaloneRole.restoreRole(role, effects, loaded, replyGates.strictConfig());
                 if (!standaloneRole.hasSentinels()) {
                     replyGates.writeLease().forgetTerms();
                 } else if (loaded == null && role.isMaster()) {
-                    lostWritesCheck.begin();
+                    lostWritesCheck.recordRestartPosition();
                 }
             }
         }
@@ -104,22 +104,23 @@ final class RoleChanges {
 
     /// How far the files of this node reach, for an election. Empty if it follows a master, or if the sentinels
     /// need not know. The caller holds the monitor of the role.
-    Optional<Position> filePosition() {
+    Optional<Position> positionForElection() {
         return masterLinks.currentLink() == null
-                ? startFiles.endIfUnchanged(data, identity).or(this::endOfWritesIfNeeded)
+                ? startupFiles.filesEndIfDataUnchanged(data, identity).or(this::endOfWritesToReport)
                 : Optional.empty();
     }
 
     /// Empty if the journal's end, and whether this node is caught up, already tell the sentinels what it has.
-    private Optional<Position> endOfWritesIfNeeded() {
+    private Optional<Position> endOfWritesToReport() {
         var end = data.endOfWrites();
-        boolean isEnding = data.state().is(ServingState.SHUTTING_DOWN) && masterLinks.isCaughtUp();
-        return isEnding || !end.equals(data.position()) ? Optional.of(end) : Optional.empty();
+        boolean isEnding =
+                data.servingState().hasRestriction(ServingState.SHUTTING_DOWN) && masterLinks.hasCompleteCopy();
+        return isEnding || !end.equals(data.journalPosition()) ? Optional.of(end) : Optional.empty();
     }
 
     /// Follows the master that the map names, if that is another node. The map alone never makes this node the
     /// master.
-    void onMapChanged(SlotMap map) {
+    void onSlotMapChanged(SlotMap map) {
         synchronized (role) {
             assignment.apply(map);
             effects.pauseWhileMasterUnknown();
@@ -133,7 +134,7 @@ final class RoleChanges {
     @Nullable
     String leaveShard() throws IOException, InterruptedException {
         synchronized (role) {
-            if (data.state().slotMap().shardOfNode(identity.nodeId()) != null) {
+            if (data.servingState().slotMap().shardOfNode(identity.nodeId()) != null) {
                 return "this node was added to a cluster again";
             }
             if (role.isMaster()) {
@@ -145,7 +146,7 @@ final class RoleChanges {
             masterLinks.stop();
             replacement.replaceByEmptyData();
             identity.leaveShard();
-            masterLinks.setCaughtUp(false);
+            masterLinks.setHasCompleteCopy(false);
             return null;
         }
     }
@@ -166,7 +167,7 @@ final class RoleChanges {
             replyGates.strictGate().releaseSafeReplies();
             if (!role.isMaster()) {
                 masterLinks.stop();
-                role.becomeMaster(role.nextEpoch(), role.newOwnCoordinatorName());
+                role.becomeMaster(role.nextEpoch(), role.newCoordinatorNameForSelf());
             }
         }
     }
@@ -202,8 +203,8 @@ final class RoleChanges {
     private void checkForLostWrites(Hello hello) {
         synchronized (role) {
             if (role.isMaster() && lostWritesCheck.detectLostWrites(hello)) {
-                startFiles = StartFiles.of(null, data, identity, replyGates.strictConfig());
-                masterLinks.setCaughtUp(false);
+                startupFiles = StartFiles.of(null, data, identity, replyGates.strictConfig());
+                masterLinks.setHasCompleteCopy(false);
                 effects.holdCommands();
                 role.stepDown(
                         "a replica may have writes that this node has lost in its restart. The sentinels will elect a"
@@ -218,10 +219,10 @@ final class RoleChanges {
         if (link != null && link.isReplacedDataDurable()) {
             recordDataReplaced(link);
         }
-        if (!data.state().isClusterEnabled() && !standaloneRole.hasSentinels() && hasSentinels.getAsBoolean()) {
+        if (!data.servingState().isClusterEnabled() && !standaloneRole.hasSentinels() && hasSentinels.getAsBoolean()) {
             noteSentinels();
         }
-        if (isForgottenReplica()) {
+        if (isReplicaWithoutMaster()) {
             followLastMaster();
         }
     }
@@ -236,19 +237,19 @@ final class RoleChanges {
     }
 
     /// Whether an election has ended this replica's link, and no sentinel has named a master since.
-    private boolean isForgottenReplica() {
+    private boolean isReplicaWithoutMaster() {
         return !isClosed
-                && !data.state().isClusterEnabled()
+                && !data.servingState().isClusterEnabled()
                 && standaloneRole.expectedMaster() != null
-                && masterLinks.isStoppedFor(ELECTION_RESULT_WAIT_NS);
+                && masterLinks.hasHadNoLinkFor(ELECTION_RESULT_WAIT_NS);
     }
 
     /// Connects as after a restart. If that master has become a replica, it names the new one.
     private void followLastMaster() throws IOException {
         synchronized (role) {
             var last = standaloneRole.expectedMaster();
-            if (last != null && isForgottenReplica()) {
-                role.follow(last.withId("").withoutDataReplacement());
+            if (last != null && isReplicaWithoutMaster()) {
+                role.follow(last.withId("").forbiddingDataReplacement());
             }
         }
     }

@@ -44,14 +44,14 @@ final class RoleEffects implements ShardRole.Effects {
     private final StandaloneRole standaloneRole;
     private final LostWritesCheck lostWritesCheck;
     private final Sessions sessions;
-    private final BooleanSupplier isMonitored;
+    private final BooleanSupplier isMonitoredBySentinels;
 
     /// The master that this node followed last, even if an election has ended the link; null if it has been the
     /// master since.
     private @Nullable Master lastMaster;
 
     /// @param ownAddress the id and address under which other nodes would follow this node
-    /// @param isMonitored whether sentinels have watched this node, even if they do not reach it now
+    /// @param isMonitoredBySentinels whether sentinels have watched this node, even if they do not reach it now
     RoleEffects(
             MasterState masterState,
             NodeIdentity identity,
@@ -70,7 +70,7 @@ final class RoleEffects implements ShardRole.Effects {
             StandaloneRole standaloneRole,
             LostWritesCheck lostWritesCheck,
             Sessions sessions,
-            BooleanSupplier isMonitored) {
+            BooleanSupplier isMonitoredBySentinels) {
         this.masterState = masterState;
         this.identity = identity;
         this.ownAddress = ownAddress;
@@ -88,7 +88,7 @@ final class RoleEffects implements ShardRole.Effects {
         this.standaloneRole = standaloneRole;
         this.lostWritesCheck = lostWritesCheck;
         this.sessions = sessions;
-        this.isMonitored = isMonitored;
+        this.isMonitoredBySentinels = isMonitoredBySentinels;
     }
 
     @Override
@@ -109,19 +109,19 @@ final class RoleEffects implements ShardRole.Effects {
 
     @Override
     public boolean isCaughtUp() {
-        return masterLinks.isCaughtUp()
+        return masterLinks.hasCompleteCopy()
                 && !lostWritesCheck.isStillEmpty()
-                && !data.state().is(ServingState.SHUTTING_DOWN);
+                && !data.servingState().hasRestriction(ServingState.SHUTTING_DOWN);
     }
 
     @Override
     public void setCaughtUp(boolean isCaughtUp) {
-        masterLinks.setCaughtUp(isCaughtUp);
+        masterLinks.setHasCompleteCopy(isCaughtUp);
     }
 
     @Override
     public void holdCommands() {
-        failoverPause.begin();
+        failoverPause.onMasterUnknown();
         if (masterState.isMaster()) { // it steps down next
             disconnectClients();
         }
@@ -141,7 +141,7 @@ final class RoleEffects implements ShardRole.Effects {
     @Override
     public void onMasterPeriodEnded(long masterPeriod, String reason) {
         replyGates.onSteppedDown(masterPeriod);
-        replicas.endAll("the master stepped down: " + reason);
+        replicas.disconnectAll("the master stepped down: " + reason);
         replicaWaits.endAll(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
         keyWaits.failAll();
     }
@@ -159,7 +159,7 @@ final class RoleEffects implements ShardRole.Effects {
         data.recovery().missingWrites().beforeBecomingMaster();
         if (data.recovery().missingWrites().hasAny()) {
             psyncReplicas.endStream(MISSING_WRITE_REASON);
-            replicas.endAll(MISSING_WRITE_REASON);
+            replicas.disconnectAll(MISSING_WRITE_REASON);
         }
         standaloneRole.saveRole(epoch, null);
     }
@@ -198,7 +198,7 @@ final class RoleEffects implements ShardRole.Effects {
     /// Makes clients ask the sentinels again. Without sentinels, the role was changed by FAILOVER on
     /// another node, which keeps the clients, as in Redis.
     private void disconnectClients() {
-        if (!data.state().isClusterEnabled() && isMonitored.getAsBoolean()) {
+        if (!data.servingState().isClusterEnabled() && isMonitoredBySentinels.getAsBoolean()) {
             sessions.disconnectClients();
         }
     }
@@ -214,9 +214,9 @@ final class RoleEffects implements ShardRole.Effects {
     public void startFollowing(Master target) throws IOException {
         masterLinks.stop();
         standaloneRole.saveRole(masterState.epoch(), target);
-        data.state().restrict(ServingState.REPLICA);
-        data.state().setMasterAddress(target.host() + ":" + target.port());
-        var opened = masterLinks.open(target);
+        data.servingState().addRestrictions(ServingState.REPLICA);
+        data.servingState().setMasterAddress(target.host() + ":" + target.port());
+        var opened = masterLinks.createLink(target);
         servingChecks.checkStaleness();
         pauseWhileMasterUnknown();
         opened.start();
@@ -228,11 +228,11 @@ final class RoleEffects implements ShardRole.Effects {
         if (masterState.isMaster()) {
             return; // a pause may still be in progress
         }
-        boolean isUnknown = data.state().isClusterEnabled()
-                ? ShardAssignment.isMasterUnknown(data.state().slotMap(), identity, ownAddress)
+        boolean isUnknown = data.servingState().isClusterEnabled()
+                ? ShardAssignment.isMasterUnknown(data.servingState().slotMap(), identity, ownAddress)
                 : masterLinks.currentLink() == null;
         if (isUnknown) {
-            failoverPause.begin();
+            failoverPause.onMasterUnknown();
         } else {
             failoverPause.onMasterKnown();
         }

@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
 /// [ShardRole] decides. Each request holds its monitor, and may wait for the disk, so none runs on an event loop.
 final class SentinelRequests {
     /// The longest pause that a sentinel may ask for. No command of an operator ends it.
-    private static final long PAUSE_MS_MAX = 10_000;
+    private static final long WRITE_PAUSE_MS_MAX = 10_000;
 
     private final ShardRole role;
     private final RoleChanges roleChanges;
@@ -70,10 +70,10 @@ final class SentinelRequests {
                     .isEmpty()) {
                 reply.setFilePosition(Position.getDefaultInstance()).clearKeys(); // the data is that of a former shard
             } else {
-                roleChanges.filePosition().ifPresent(reply::setFilePosition);
+                roleChanges.positionForElection().ifPresent(reply::setFilePosition);
             }
-            return reply.setReplicaPriority(statusReporter.effectivePriority())
-                    .setStrict(replyGates.strictAgreement().configuredReplicaCount() > 0)
+            return reply.setReplicaPriority(statusReporter.effectiveReplicaPriority())
+                    .setStrict(replyGates.strictAgreement().configuredAckCount() > 0)
                     .setMasterSilenceMs(lease.sinceLastMessageMs())
                     .setLease(LeaseRequest.newBuilder()
                             .setFromNs(data.monotonicClock().nowNs()))
@@ -113,22 +113,22 @@ final class SentinelRequests {
         }
     }
 
-    FollowReply follow(FollowRequest request) throws IOException {
+    FollowReply followMaster(FollowRequest request) throws IOException {
         synchronized (role) {
             if (!request.getForNewNode()) {
                 return role.follow(request);
             }
-            if (!identity.startedWithoutShard() || data.state().isClusterEnabled()) {
+            if (!identity.startedWithoutShard() || data.servingState().isClusterEnabled()) {
                 return FollowReply.newBuilder()
                         .setReason("it is not a new node, and may belong to another master. If not, send it REPLICAOF")
                         .build();
             }
-            role.followAssigned(Master.atAddress(request.getMasterHost(), request.getMasterPort()));
+            role.followAssignedMaster(Master.atAddress(request.getMasterHost(), request.getMasterPort()));
             return FollowReply.newBuilder().setFollowing(true).build();
         }
     }
 
-    AgreeReply handleAgreeRequest(AgreeRequest request) {
+    AgreeReply agreeOnVoters(AgreeRequest request) {
         synchronized (role) {
             var reply = role.agreeOnVoters(request);
             replyGates.strictGate().releaseSafeReplies();
@@ -142,7 +142,7 @@ final class SentinelRequests {
             if (refusal != null) {
                 return PauseReply.newBuilder()
                         .setReason(refusal)
-                        .setPosition(data.position())
+                        .setPosition(data.journalPosition())
                         .build();
             }
             long endNs = data.monotonicClock().nowNs() + TimeUnit.MILLISECONDS.toNanos(request.getMilliseconds());
@@ -151,14 +151,14 @@ final class SentinelRequests {
             return PauseReply.newBuilder()
                     .setPaused(isPaused)
                     .setReason(isPaused ? "" : "a slow command has not ended")
-                    .setPosition(data.position())
+                    .setPosition(data.journalPosition())
                     .build();
         }
     }
 
     private @Nullable String pauseRefusalReason(PauseRequest request) {
-        if (Integer.toUnsignedLong(request.getMilliseconds()) > PAUSE_MS_MAX) {
-            return "a pause may last at most " + PAUSE_MS_MAX + " ms";
+        if (Integer.toUnsignedLong(request.getMilliseconds()) > WRITE_PAUSE_MS_MAX) {
+            return "a pause may last at most " + WRITE_PAUSE_MS_MAX + " ms";
         }
         if (!role.isMasterInEpoch(request.getEpoch())) {
             return role.isMaster()

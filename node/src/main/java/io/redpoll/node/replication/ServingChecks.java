@@ -19,14 +19,14 @@ final class ServingChecks {
 
     /// How old a replica's data may be and still count as current. This is longer than a failover, during which
     /// replicas have no master.
-    private static final long DATA_AGE_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long STALENESS_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     /// How long a master in strict mode still runs commands, and holds back their replies, while replicas are missing.
     /// After that it refuses commands. The replicas of a new master connect within this time.
-    private static final long MISSING_REPLICAS_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long MISSING_REPLICAS_GRACE_NS = TimeUnit.SECONDS.toNanos(2);
 
     /// The same if the replicas are connected, but the sentinels have not made them voters yet.
-    private static final long MISSING_VOTERS_NS_MAX = TimeUnit.SECONDS.toNanos(10);
+    private static final long MISSING_VOTERS_GRACE_NS = TimeUnit.SECONDS.toNanos(10);
 
     /// A replica that is silent for this long has lost its connection, because replicas answer a heartbeat every
     /// second.
@@ -46,10 +46,10 @@ final class ServingChecks {
 
     /// The last time that a master in strict mode had both enough replicas and its own append-only file. After a
     /// full resynchronization, the file must be rewritten first.
-    private volatile long enoughReplicasAtNs;
+    private volatile long lastHadEnoughReplicasNs;
 
     /// The last time that enough of these replicas were also voters.
-    private volatile long enoughVotersAtNs;
+    private volatile long lastHadEnoughVotersNs;
 
     ServingChecks(
             CurrentRole role,
@@ -73,8 +73,8 @@ final class ServingChecks {
 
     /// Restarts the grace period in which a new master's replicas can connect.
     void restartGracePeriod() {
-        enoughReplicasAtNs = nowNs();
-        enoughVotersAtNs = enoughReplicasAtNs;
+        lastHadEnoughReplicasNs = nowNs();
+        lastHadEnoughVotersNs = lastHadEnoughReplicasNs;
     }
 
     void run() {
@@ -95,7 +95,7 @@ final class ServingChecks {
     void checkStaleness() {
         var link = role.masterLink();
         setRestriction(
-                ServingState.STALE,
+                ServingState.STALE_REPLICA,
                 !role.isMaster()
                         && (!config.get().servesStaleData() || dataLossPolicy.refusesReads())
                         && (link == null || link.linkState() != FeedReceiver.Link.CONNECTED));
@@ -114,7 +114,7 @@ final class ServingChecks {
         var settings = replyGates.strictConfig();
         return settings.requiresDiskDurability()
                 && replicas.isAnyDiskFull()
-                && replicas.countNodesWithFreeDisk() < settings.requiredReplicas();
+                && replicas.countGrpcReplicasWithFreeDisk() < settings.requiredReplicas();
     }
 
     private void checkQuorum() {
@@ -128,25 +128,25 @@ final class ServingChecks {
                 || (isSavedHere
                         && quorum.countAnsweringReplicas(nowNs - REPLICA_TIMEOUT_NS, settings)
                                 >= settings.requiredReplicas())) {
-            enoughReplicasAtNs = nowNs;
+            lastHadEnoughReplicasNs = nowNs;
         }
         if (needsNone
                 || (isSavedHere
                         && quorum.countAnsweringVoters(nowNs - REPLICA_TIMEOUT_NS, settings)
                                 >= settings.requiredReplicas())) {
-            enoughVotersAtNs = nowNs;
+            lastHadEnoughVotersNs = nowNs;
         }
         setRestriction(
                 ServingState.NO_QUORUM,
-                nowNs - enoughReplicasAtNs > MISSING_REPLICAS_NS_MAX
-                        || nowNs - enoughVotersAtNs > MISSING_VOTERS_NS_MAX);
+                nowNs - lastHadEnoughReplicasNs > MISSING_REPLICAS_GRACE_NS
+                        || nowNs - lastHadEnoughVotersNs > MISSING_VOTERS_GRACE_NS);
     }
 
     private void setRestriction(int restriction, boolean isRestricted) {
-        var state = data.state();
-        if (isRestricted && !state.is(restriction)) {
-            state.restrict(restriction);
-        } else if (!isRestricted && state.is(restriction)) {
+        var state = data.servingState();
+        if (isRestricted && !state.hasRestriction(restriction)) {
+            state.addRestrictions(restriction);
+        } else if (!isRestricted && state.hasRestriction(restriction)) {
             state.liftRestrictions(restriction);
         }
     }
@@ -170,18 +170,18 @@ final class ServingChecks {
 
     /// Whether this node's data was up to date within the last ten seconds.
     boolean wasRecentlyUpToDate() {
-        return wasEverUpToDate && nowNs() - lastUpToDateNs <= DATA_AGE_NS_MAX;
+        return wasEverUpToDate && nowNs() - lastUpToDateNs <= STALENESS_NS_MAX;
     }
 
     /// Whether replies can be sent in strict mode, for INFO.
-    String strictState() {
+    String strictModeStatus() {
         if (!role.isMaster()) {
             return "replica";
         }
-        if (data.state().is(ServingState.NO_QUORUM)) {
+        if (data.servingState().hasRestriction(ServingState.NO_QUORUM)) {
             return "too_few_replicas";
         }
-        boolean lacksVoters = enoughReplicasAtNs - enoughVotersAtNs > MISSING_REPLICAS_NS_MAX;
-        return replyGates.strictAgreement().isReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
+        boolean lacksVoters = lastHadEnoughReplicasNs - lastHadEnoughVotersNs > MISSING_REPLICAS_GRACE_NS;
+        return replyGates.strictAgreement().isAgreementReached() && !lacksVoters ? "ok" : "waiting_for_sentinels";
     }
 }

@@ -111,8 +111,8 @@ public final class ShardMember implements AutoCloseable {
         this.data = data;
         this.config = config;
         this.sentinels = sentinels;
-        var state = data.state();
-        var self = Master.ofNode(identity.nodeId(), address.getHost(), address.getPeerPort());
+        var state = data.servingState();
+        var self = Master.withIdAndAddress(identity.nodeId(), address.getHost(), address.getPeerPort());
         standaloneRole = new StandaloneRole(identity, data, config, directory, disk);
         BooleanSupplier isMonitored = () -> standaloneRole.hasSentinels() || hasSentinels.getAsBoolean();
 
@@ -145,7 +145,7 @@ public final class ShardMember implements AutoCloseable {
                 standaloneRole::isMonitoredReplica,
                 this::replaceLink);
         masterLinks = new MasterLinks(data, appliers, identity, self, peers, config, redisMasters, lease, dataLoss);
-        data.journal().file().addDurableListener(position -> masterLinks.onDurable());
+        data.journal().file().addDurableListener(position -> masterLinks.onAofSynced());
 
         // The role.
         var lostWritesCheck = new LostWritesCheck(data, identity, pause);
@@ -246,7 +246,7 @@ public final class ShardMember implements AutoCloseable {
                         sentinelRequests,
                         takeOver,
                         statusReporter,
-                        data.state(),
+                        data.servingState(),
                         applyClusterMap,
                         sentinels,
                         slots,
@@ -279,14 +279,14 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// Sets the listener for messages that are published on the master of this node.
-    public void onPublication(Consumer<Publication> listener) {
-        masterLinks.onPublication(listener);
+    public void setPublicationListener(Consumer<Publication> listener) {
+        masterLinks.setPublicationListener(listener);
     }
 
     /// Sets the listener for changes of the role outside a cluster. It must not wait, and may ask its argument for the
     /// present master at any time.
-    public void onRoleSaved(Consumer<Supplier<Optional<HostAndPort>>> listener) {
-        standaloneRole.onRoleSaved(() -> listener.accept(standaloneRole::savedMaster));
+    public void setRoleSavedListener(Consumer<Supplier<Optional<HostAndPort>>> listener) {
+        standaloneRole.setRoleSavedListener(() -> listener.accept(standaloneRole::savedMaster));
     }
 
     /// Called after CONFIG REWRITE, so that the next start does not take the new `replicaof` for an operator's change.
@@ -309,7 +309,7 @@ public final class ShardMember implements AutoCloseable {
 
     /// Refuses writes if too few replicas keep up, and stale reads if the master is lost, according to the current
     /// configuration. A master that is still loading has no role yet, so it leaves that to its first [#tick].
-    public void applyServingLimits() {
+    public void updateServingRestrictions() {
         if (!standaloneRole.isStartingAsMaster()) {
             servingChecks.updateRestrictions();
         }
@@ -317,20 +317,20 @@ public final class ShardMember implements AutoCloseable {
 
     /// Called before clients can connect and ask for the role.
     public void prepareInitialRole() throws IOException {
-        if (!data.state().isClusterEnabled()) {
+        if (!data.servingState().isClusterEnabled()) {
             standaloneRole.prepareInitialRole();
         }
     }
 
-    /// Sets the first role: see [RoleChanges#start].
+    /// Sets the first role: see [RoleChanges#setInitialRole].
     public void start(@Nullable AofLoadResult loaded) throws IOException {
-        roleChanges.start(loaded);
+        roleChanges.setInitialRole(loaded);
     }
 
     /// Follows the master that the map names, if that is another node. The map alone never makes this node the
     /// master.
-    public void onMapChanged(SlotMap map) {
-        roleChanges.onMapChanged(map);
+    public void onSlotMapChanged(SlotMap map) {
+        roleChanges.onSlotMapChanged(map);
     }
 
     /// Called about ten times a second while there is work.
@@ -362,7 +362,7 @@ public final class ShardMember implements AutoCloseable {
     /// Whether clients get current data here, at most ten seconds old: on the master, and on a replica that is or
     /// was recently connected to it.
     public boolean hasRecentData() {
-        return currentRole.hasAllData() || (masterLinks.isCaughtUp() && servingChecks.wasRecentlyUpToDate());
+        return currentRole.hasAllData() || (masterLinks.hasCompleteCopy() && servingChecks.wasRecentlyUpToDate());
     }
 
     /// Whether the journal up to a position would survive a crash of this node: see
@@ -403,7 +403,7 @@ public final class ShardMember implements AutoCloseable {
     }
 
     /// The last epoch in which this node was the master; 0 for none.
-    long masterEpoch() {
+    long lastEpochAsMaster() {
         return masterState.epoch();
     }
 
@@ -430,7 +430,7 @@ public final class ShardMember implements AutoCloseable {
     @Override
     public void close() {
         roleChanges.close();
-        replicas.endAll("the node stops");
+        replicas.disconnectAll("the node stops");
         psyncReplicas.close();
         masterLinks.close();
     }

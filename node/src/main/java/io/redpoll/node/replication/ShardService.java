@@ -50,7 +50,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
     private final SentinelRequests sentinelRequests;
     private final TakeOver takeOver;
     private final StatusReporter statusReporter;
-    private final ServingState state;
+    private final ServingState servingState;
     private final Consumer<ClusterMap> applyClusterMap;
     private final WatchingSentinels sentinels;
     private final @Nullable SlotOwnership slotOwnership;
@@ -63,7 +63,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
             SentinelRequests sentinelRequests,
             TakeOver takeOver,
             StatusReporter statusReporter,
-            ServingState state,
+            ServingState servingState,
             Consumer<ClusterMap> applyClusterMap,
             WatchingSentinels sentinels,
             @Nullable SlotOwnership slotOwnership,
@@ -71,7 +71,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
         this.sentinelRequests = sentinelRequests;
         this.takeOver = takeOver;
         this.statusReporter = statusReporter;
-        this.state = state;
+        this.servingState = servingState;
         this.applyClusterMap = applyClusterMap;
         this.sentinels = sentinels;
         this.slotOwnership = slotOwnership;
@@ -90,13 +90,13 @@ final class ShardService extends ShardGrpc.ShardImplBase {
         sendReply(reply, () -> {
             var status = statusReporter.detailedStatus();
             if (controlLink != null) {
-                var self = controlLink.self();
+                var self = controlLink.ownNode();
                 status.setTlsPort(self.getTlsPort())
                         .setBusPort(self.getBusPort())
-                        .setSentinelError(controlLink.connectionRefusal());
+                        .setSentinelError(controlLink.authFailureReason());
             }
             if (request.getWithMap()) {
-                var map = state.slotMap().clusterMap();
+                var map = servingState.slotMap().clusterMap();
                 status.setMap(
                         user.hasRight(Right.FAILOVER)
                                 ? map
@@ -183,7 +183,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void takeOver(TakeOverRequest request, StreamObserver<LeadReply> reply) {
-        sendReply(reply, () -> takeOver.run(request));
+        sendReply(reply, () -> takeOver.becomeMaster(request));
     }
 
     @Override
@@ -193,7 +193,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
                 reply,
                 () -> HostAndPort.isValid(request.getMasterHost(), request.getMasterPort())
                                 && (request.getMasterId().isEmpty() || Ids.isValid(request.getMasterId()))
-                        ? sentinelRequests.follow(request)
+                        ? sentinelRequests.followMaster(request)
                         : FollowReply.newBuilder()
                                 .setReason("the address or the ID is invalid")
                                 .build());
@@ -206,7 +206,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
 
     @Override
     public void agree(AgreeRequest request, StreamObserver<AgreeReply> reply) {
-        sendReply(reply, () -> sentinelRequests.handleAgreeRequest(request));
+        sendReply(reply, () -> sentinelRequests.agreeOnVoters(request));
     }
 
     @Override
@@ -222,7 +222,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
                         ? ProposalReply.newBuilder()
                                 .setReason("this node is in no cluster")
                                 .build()
-                        : slotOwnership.giveSlotIfOwner(request.getSlot(), request.getTargetId()));
+                        : slotOwnership.transferSlotIfOwner(request.getSlot(), request.getTargetId()));
     }
 
     private interface Answer<R> {

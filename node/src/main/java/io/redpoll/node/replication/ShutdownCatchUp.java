@@ -14,13 +14,13 @@ import java.util.logging.Logger;
 /// Safe for any thread.
 public final class ShutdownCatchUp {
     private static final Logger LOG = Logger.getLogger(ShutdownCatchUp.class.getName());
-    private static final long POLL_MS = 10;
+    private static final long POLL_INTERVAL_MS = 10;
 
     private final ShardMember member;
     private final Pauses pauses;
     private final WriteBarrier writeBarrier;
     private final IntSupplier timeoutSeconds;
-    private boolean isWaiting;
+    private boolean isWaitingForReplicas;
     private boolean isAborted;
 
     /// @param timeoutSeconds `shutdown-timeout`; 0 to not wait
@@ -43,17 +43,17 @@ public final class ShutdownCatchUp {
         var paused = pauseWrites()
                 .thenRun(() -> member.replicas()
                         .quorum()
-                        .askForAcknowledgements(member.data().monotonicClock().nowNs()));
+                        .requestImmediateAcks(member.data().monotonicClock().nowNs()));
         LOG.log(Level.INFO, "Waiting for replicas before shutting down.");
-        isWaiting = true;
+        isWaitingForReplicas = true;
         try {
             while (!isAborted
                     && (!paused.isDone() || isAnyReplicaLagging())
                     && member.data().monotonicClock().nowNs() - deadlineNs < 0) {
-                wait(POLL_MS);
+                wait(POLL_INTERVAL_MS);
             }
         } finally {
-            isWaiting = false;
+            isWaitingForReplicas = false;
         }
         if (isAborted) {
             resumeWrites();
@@ -68,7 +68,7 @@ public final class ShutdownCatchUp {
     ///
     /// @return whether it was in progress
     public synchronized boolean abort() {
-        boolean ends = isWaiting;
+        boolean ends = isWaitingForReplicas;
         isAborted |= ends;
         notifyAll();
         return ends;

@@ -24,7 +24,7 @@ public final class ShutdownFailover {
     private static final Logger LOG = Logger.getLogger(ShutdownFailover.class.getName());
     private static final long REPLY_TIMEOUT_SECONDS = 5;
     private static final long RETRY_DELAY_MS = 500;
-    private static final long POLL_MS = 10;
+    private static final long POLL_INTERVAL_MS = 10;
 
     /// How long after an election the replicas may need to connect.
     private static final long REPLICA_CONNECT_GRACE_NS = TimeUnit.SECONDS.toNanos(2);
@@ -66,7 +66,7 @@ public final class ShutdownFailover {
             return Outcome.NOT_DONE;
         }
         long deadlineNs = nowNs() + TimeUnit.SECONDS.toNanos(isSingleAttempt ? 0 : timeoutSeconds.getAsInt());
-        begin();
+        markRunning();
         if (!awaitFirstReplica(deadlineNs) || !hasReplicas()) {
             return finishWithOutcome(false);
         }
@@ -85,7 +85,7 @@ public final class ShutdownFailover {
         return finishWithOutcome(isDone);
     }
 
-    private synchronized void begin() {
+    private synchronized void markRunning() {
         isRunning = true;
         isAborted = false;
     }
@@ -116,7 +116,7 @@ public final class ShutdownFailover {
             LOG.log(Level.INFO, "Waiting for a replica to connect before shutting down.");
         }
         while (!isAborted && isReplicaExpected(deadlineNs)) {
-            wait(POLL_MS);
+            wait(POLL_INTERVAL_MS);
         }
         return !isAborted;
     }
@@ -124,15 +124,15 @@ public final class ShutdownFailover {
     private boolean isReplicaExpected(long deadlineNs) {
         return nowNs() - deadlineNs < 0
                 && member.sentinelRequests().wasElectedWithin(REPLICA_CONNECT_GRACE_NS)
-                && !member.replicas().isAnyNodeOnline()
+                && !member.replicas().isAnyGrpcReplicaOnline()
                 && (controlLink == null ? !sentinels.isEmpty() : hasReplicas());
     }
 
     private boolean hasReplicas() {
         if (controlLink == null) {
-            return member.replicas().isAnyNodeOnline() && !sentinels.isEmpty();
+            return member.replicas().isAnyGrpcReplicaOnline() && !sentinels.isEmpty();
         }
-        var slots = member.data().state().slotMap();
+        var slots = member.data().servingState().slotMap();
         var shard = slots.shardOfNode(slots.ownNodeId());
         return shard != null && shard.getReplicasCount() > 0;
     }
@@ -141,13 +141,13 @@ public final class ShutdownFailover {
     static HandOverReply requestHandOver(ShardMember member, @Nullable ControlLink control, WatchingSentinels sentinels)
             throws InterruptedException {
         var request = HandOverRequest.newBuilder()
-                .setNodeId(member.data().state().slotMap().ownNodeId())
+                .setNodeId(member.data().servingState().slotMap().ownNodeId())
                 .setGoal(HandOverGoal.TO_GO)
                 .build();
         try {
             return control == null
                     ? sentinels.requestHandOver(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                    : control.handOver(request).get(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+                    : control.handOverShard(request).get(REPLY_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (ExecutionException e) {
             return HandOverReply.newBuilder().setReason(ErrorText.of(e)).build();
         } catch (TimeoutException e) {
@@ -164,9 +164,9 @@ public final class ShutdownFailover {
         while (!isAborted
                 && nowNs() - deadlineNs < 0
                 && member.isMaster()
-                && member.replicas().isAnyNodeOnline()) {
+                && member.replicas().isAnyGrpcReplicaOnline()) {
             wait(RETRY_DELAY_MS);
-            if (member.replicas().hasAnyNodeReceived(position)) {
+            if (member.replicas().hasAnyGrpcReplicaReceived(position)) {
                 return !isAborted;
             }
         }

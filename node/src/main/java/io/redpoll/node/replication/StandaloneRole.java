@@ -86,7 +86,7 @@ final class StandaloneRole {
         if (master != null) {
             role.follow(master);
         } else if (last != null && last.followedMaster() != null) {
-            role.becomeMaster(role.nextEpoch(), role.newOwnCoordinatorName());
+            role.becomeMaster(role.nextEpoch(), role.newCoordinatorNameForSelf());
         } else {
             startAsMaster(role, effects, loaded, strict);
         }
@@ -127,9 +127,9 @@ final class StandaloneRole {
                     new Object[] {Long.toString(identity.promisedEpoch()), Long.toString(role.masterEpoch())});
             return;
         }
-        boolean isOld = endsInAnotherEpoch(role.masterEpoch(), loaded)
+        boolean isOld = aofEndsInAnotherEpoch(role.masterEpoch(), loaded)
                 || (loaded != null && loaded.mayLackRecentWrites())
-                || (hasSentinels() && beginsWithRdbFile(loaded));
+                || (hasSentinels() && wasAofCreatedFromRdb(loaded));
         if (isOld) {
             effects.setCaughtUp(false);
         }
@@ -146,7 +146,7 @@ final class StandaloneRole {
         if (loaded != null && loaded.isEdited()) {
             epoch = Math.max(epoch, loaded.lastEpoch() + 1);
         }
-        var coordinator = role.newOwnCoordinatorName();
+        var coordinator = role.newCoordinatorNameForSelf();
         // A file with a later epoch is a copy from another node, as after a restore into an empty directory.
         boolean isFromSnapshot = loaded == null
                 ? hasSentinels() || !data.journal().epochs().starts().isEmpty()
@@ -167,18 +167,18 @@ final class StandaloneRole {
         if (hasSentinels()) {
             return isOld || strict.isStrict();
         }
-        return isOld && loaded != null && loaded.hasFiles() && !identity.hasAppointedItself();
+        return isOld && loaded != null && loaded.hasFiles() && !identity.isLastEpochSelfPromoted();
     }
 
     /// Whether the append-only file does not end in the epoch in which this node was the master: the node was
     /// killed between a full resynchronization and the end of the first rewrite, so that the file has the data
     /// from before. Its epoch is higher if REPLICAOF has named a master with a lower one.
-    private static boolean endsInAnotherEpoch(long masterEpoch, @Nullable AofLoadResult loaded) {
+    private static boolean aofEndsInAnotherEpoch(long masterEpoch, @Nullable AofLoadResult loaded) {
         return loaded != null && !loaded.isEdited() && masterEpoch > 0 && loaded.lastEpoch() != masterEpoch;
     }
 
     /// Whether the append-only file has no epoch, because it was made from an RDB file of unknown age.
-    private static boolean beginsWithRdbFile(@Nullable AofLoadResult loaded) {
+    private static boolean wasAofCreatedFromRdb(@Nullable AofLoadResult loaded) {
         return loaded != null && loaded.isEdited() && loaded.lastEpoch() == 0;
     }
 
@@ -194,14 +194,14 @@ final class StandaloneRole {
         return saved != null
                 && saved.hasSentinels()
                 && saved.masterEpoch() != data.journal().epochs().epoch()
-                && !identity.hasAppointedItself();
+                && !identity.isLastEpochSelfPromoted();
     }
 
     /// Saves the role for the next start. Does nothing in a cluster, because the map determines the role there.
     synchronized void saveRole(long masterEpoch, @Nullable Master following) throws IOException {
         saveIfChanged(new LastRole(masterEpoch, following, configuredReplicaOf, rewrittenReplicaOf, hasSentinels()));
         expectedMaster = following;
-        if (!data.state().isClusterEnabled()) {
+        if (!data.servingState().isClusterEnabled()) {
             roleSavedListener.run();
         }
     }
@@ -239,7 +239,7 @@ final class StandaloneRole {
         }
     }
 
-    synchronized void onRoleSaved(Runnable listener) {
+    synchronized void setRoleSavedListener(Runnable listener) {
         roleSavedListener = listener;
     }
 
@@ -251,7 +251,7 @@ final class StandaloneRole {
     }
 
     private void saveIfChanged(LastRole next) throws IOException {
-        if (!data.state().isClusterEnabled() && !next.equals(savedRole)) {
+        if (!data.servingState().isClusterEnabled() && !next.equals(savedRole)) {
             next.save(directory, disk);
             savedRole = next;
         }

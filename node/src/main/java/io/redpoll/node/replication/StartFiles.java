@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /// What the files from which a node has started count for in an election.
 ///
 /// @param areComplete whether they have all writes that this node had on disk, so that it has caught up
-/// @param incompleteFilesEnd how far files reach that are not complete; null if that is unknown
+/// @param endOfIncompleteFiles how far files reach that are not complete; null if that is unknown
 /// @param journalEnd the end of the journal after the load
 /// @param journalGeneration the generation of the journal at that time, which changes whenever the data is replaced
 /// @param shardId the node's shard at that time
 record StartFiles(
         boolean areComplete,
-        @Nullable Position incompleteFilesEnd,
+        @Nullable Position endOfIncompleteFiles,
         Position journalEnd,
         long journalGeneration,
         String shardId) {
@@ -28,19 +28,19 @@ record StartFiles(
     static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, NodeIdentity identity, StrictConfig strict) {
         boolean isIntact = loaded != null
                 && !data.recovery().missingWrites().hasSkippedInLoad()
-                && EpochTables.isCompleteShardData(loaded, identity.shardId());
+                && EpochTables.hasLoadedCompleteShard(loaded, identity.shardId());
         boolean areComplete =
                 loaded != null && isIntact && !loaded.mayLackRecentWrites() && !strict.usesMemoryDurability();
         Position end;
         if (loaded == null || (loaded.isEdited() && loaded.lastEpoch() == 0)) {
             end = endOfRdbFile(data, identity);
         } else if (loaded.isEdited()) {
-            end = endOfEditedLog(loaded, identity, strict);
+            end = endOfEditedAof(loaded, identity, strict);
         } else {
             end = isIntact && !areComplete ? data.endOfWrites() : null;
         }
         return new StartFiles(
-                areComplete, end, data.position(), data.journal().file().resetGeneration(), identity.shardId());
+                areComplete, end, data.journalPosition(), data.journal().file().resetGeneration(), identity.shardId());
     }
 
     private static @Nullable Position endOfRdbFile(LocalData data, NodeIdentity identity) {
@@ -54,7 +54,7 @@ record StartFiles(
 
     /// In strict mode, an edit may have removed an acknowledged write that the replicas still have. An epoch that this
     /// node has never promised is from the files of another one.
-    private static @Nullable Position endOfEditedLog(AofLoadResult loaded, NodeIdentity identity, StrictConfig strict) {
+    private static @Nullable Position endOfEditedAof(AofLoadResult loaded, NodeIdentity identity, StrictConfig strict) {
         return !strict.isStrict() && loaded.lastEpoch() <= identity.promisedEpoch()
                 ? position(loaded.lastEpoch(), loaded.endPosition())
                 : null;
@@ -64,12 +64,12 @@ record StartFiles(
         return Position.newBuilder().setEpoch(epoch).setOffset(offset).build();
     }
 
-    /// [#incompleteFilesEnd()], as long as the node has the data of these files and is in the same shard.
-    Optional<Position> endIfUnchanged(LocalData data, NodeIdentity identity) {
-        boolean isUnchanged = data.position().equals(journalEnd)
+    /// [#endOfIncompleteFiles()], as long as the node has the data of these files and is in the same shard.
+    Optional<Position> filesEndIfDataUnchanged(LocalData data, NodeIdentity identity) {
+        boolean isUnchanged = data.journalPosition().equals(journalEnd)
                 && data.journal().file().resetGeneration() == journalGeneration
                 && identity.shardId().equals(shardId)
                 && !data.recovery().missingWrites().hasAny();
-        return isUnchanged ? Optional.ofNullable(incompleteFilesEnd) : Optional.empty();
+        return isUnchanged ? Optional.ofNullable(endOfIncompleteFiles) : Optional.empty();
     }
 }

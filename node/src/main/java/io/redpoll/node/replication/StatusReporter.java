@@ -19,7 +19,7 @@ final class StatusReporter {
     private final Supplier<ReplicationConfig> config;
     private final MasterState masterState;
     private final CurrentRole currentRole;
-    private final RoleEffects effects;
+    private final RoleEffects roleEffects;
     private final ReplyGates replyGates;
     private final ServingChecks servingChecks;
     private final LostWritesCheck lostWritesCheck;
@@ -32,7 +32,7 @@ final class StatusReporter {
             Supplier<ReplicationConfig> config,
             MasterState masterState,
             CurrentRole currentRole,
-            RoleEffects effects,
+            RoleEffects roleEffects,
             ReplyGates replyGates,
             ServingChecks servingChecks,
             LostWritesCheck lostWritesCheck,
@@ -43,7 +43,7 @@ final class StatusReporter {
         this.config = config;
         this.masterState = masterState;
         this.currentRole = currentRole;
-        this.effects = effects;
+        this.roleEffects = roleEffects;
         this.replyGates = replyGates;
         this.servingChecks = servingChecks;
         this.lostWritesCheck = lostWritesCheck;
@@ -56,7 +56,7 @@ final class StatusReporter {
                 .setKeys(data.keyCount())
                 .setUndoneBytes(data.recovery().reloader().rolledBackBytes())
                 .setUndoneFile(data.recovery().reloader().rolledBackWritesFile())
-                .setCutOff(data.state().is(ServingState.LEASE_EXPIRED))
+                .setCutOff(data.servingState().hasRestriction(ServingState.LEASE_EXPIRED))
                 .setLinkError(currentRole.linkError());
         if (currentRole.awaitsElection()) {
             status.addAllRefusedReplicas(admission.refusedReplicas()).setLinkDownMs(servingChecks.linkDownMs());
@@ -76,26 +76,26 @@ final class StatusReporter {
         var directives = config.get();
         var agreement = replyGates.strictAgreement();
         return StatusReply.newBuilder()
-                .setReplicaPriority(effectivePriority())
-                .setStrict(agreement.configuredReplicaCount() > 0)
+                .setReplicaPriority(effectiveReplicaPriority())
+                .setStrict(agreement.configuredAckCount() > 0)
                 .setUnannounced(!directives.isReplicaAnnounced())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
                 .setRole(isMaster ? Role.MASTER : Role.REPLICA)
                 .setPromisedEpoch(identity.promisedEpoch())
-                .setPosition(data.position())
+                .setPosition(data.journalPosition())
                 .setDurableOffset(data.journal().file().durable())
                 .setMasterId(link == null ? ownIdIfLastMaster() : link.master().id())
                 .setHost(ownAddress.getHost())
                 .setPort(ownAddress.getPort())
                 .setPeerPort(ownAddress.getPeerPort())
-                .setCaughtUp(effects.isCaughtUp())
-                .setNewerReplica(lostWritesCheck.newerReplicaId())
-                .setInFullSync(effects.isInFullSync())
-                .setClusterEnabled(data.state().isClusterEnabled())
+                .setCaughtUp(roleEffects.isCaughtUp())
+                .setNewerReplica(lostWritesCheck.replicaIdWithNewerWrites())
+                .setInFullSync(roleEffects.isInFullSync())
+                .setClusterEnabled(data.servingState().isClusterEnabled())
                 .setLinkUp(link != null && link.linkState() == FeedReceiver.Link.CONNECTED)
-                .setStrictReplicas(isMaster ? agreement.configuredReplicaCount() : 0)
-                .setStrictWaiting(isMaster && !agreement.isReached())
+                .setStrictReplicas(isMaster ? agreement.configuredAckCount() : 0)
+                .setStrictWaiting(isMaster && !agreement.isAgreementReached())
                 .setVotersVersion(agreement.votersVersion())
                 .setLeaseMs(replyGates.writeLease().durationMs())
                 .setValidityFactor(directives.replicaValidityFactor())
@@ -111,8 +111,10 @@ final class StatusReporter {
     }
 
     /// `replica-priority` as the sentinels see it: a node with a full disk is their last choice.
-    int effectivePriority() {
+    int effectiveReplicaPriority() {
         int configured = config.get().replicaPriority();
-        return configured != 0 && data.state().is(ServingState.DISK_FULL) ? Integer.MAX_VALUE : configured;
+        return configured != 0 && data.servingState().hasRestriction(ServingState.DISK_FULL)
+                ? Integer.MAX_VALUE
+                : configured;
     }
 }

@@ -28,7 +28,7 @@ final class TakeOver {
     }
 
     /// Makes this replica the master, because its master has received FAILOVER. The request may be repeated.
-    LeadReply run(TakeOverRequest request) throws IOException {
+    LeadReply becomeMaster(TakeOverRequest request) throws IOException {
         synchronized (role) {
             boolean hasBegun = data.journal().epochs().starts().stream()
                     .anyMatch(start -> start.epoch() == request.getEpoch()
@@ -57,10 +57,10 @@ final class TakeOver {
     }
 
     private @Nullable String refusalReason(TakeOverRequest request) {
-        if (data.state().isClusterEnabled() || hasSentinels.getAsBoolean()) {
+        if (data.servingState().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             return "sentinels choose the master of this node";
         }
-        if (data.state().is(ServingState.SHUTTING_DOWN)) {
+        if (data.servingState().hasRestriction(ServingState.SHUTTING_DOWN)) {
             return ShardRole.SHUTTING_DOWN_REASON;
         }
         if (!currentRole.isSyncedWith(request.getMasterId())

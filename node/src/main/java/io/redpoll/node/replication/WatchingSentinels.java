@@ -29,25 +29,25 @@ public final class WatchingSentinels {
 
     private static final int HOST_LENGTH_MAX = 255;
 
-    private record Heard(Stream stream, long atNs) {}
+    private record Heard(Stream statusStream, long lastHeardAtNs) {}
 
     /// The stream over which a sentinel asks for the node's state.
     static final class Stream {
         /// Null after the end, because it keeps its whole connection in the heap.
-        private @Nullable StreamObserver<StatusReply> replies;
+        private @Nullable StreamObserver<StatusReply> replyObserver;
 
         /// Completed with the outcome of the hand-over that this sentinel was asked for.
         private volatile CompletableFuture<HandOverReply> handOverOutcome =
                 CompletableFuture.completedFuture(notConnectedReply());
 
-        Stream(StreamObserver<StatusReply> replies) {
-            this.replies = replies;
+        Stream(StreamObserver<StatusReply> replyObserver) {
+            this.replyObserver = replyObserver;
         }
 
         synchronized void send(StatusReply reply) {
             try {
-                if (replies != null) {
-                    replies.onNext(reply);
+                if (replyObserver != null) {
+                    replyObserver.onNext(reply);
                 }
             } catch (StatusRuntimeException cancelled) {
                 end();
@@ -55,12 +55,12 @@ public final class WatchingSentinels {
         }
 
         synchronized void end() {
-            replies = null;
+            replyObserver = null;
             handOverOutcome.complete(notConnectedReply());
         }
 
         private synchronized CompletableFuture<HandOverReply> askForHandOver() {
-            handOverOutcome = replies == null
+            handOverOutcome = replyObserver == null
                     ? CompletableFuture.completedFuture(notConnectedReply())
                     : new CompletableFuture<>();
             send(StatusReply.newBuilder().setAsksForHandOver(true).build());
@@ -68,7 +68,7 @@ public final class WatchingSentinels {
         }
     }
 
-    private final Map<HostAndPort, Heard> sentinels = new ConcurrentHashMap<>();
+    private final Map<HostAndPort, Heard> heartbeatsByAddress = new ConcurrentHashMap<>();
     private final MonotonicClock clock;
 
     public WatchingSentinels(MonotonicClock clock) {
@@ -80,8 +80,8 @@ public final class WatchingSentinels {
         var address = new HostAndPort(
                 request.getSentinel().getHost(), request.getSentinel().getPort());
         if (address.host().length() <= HOST_LENGTH_MAX
-                && (sentinels.size() < SENTINELS_MAX || sentinels.containsKey(address))) {
-            sentinels.put(address, new Heard(stream, clock.nowNs()));
+                && (heartbeatsByAddress.size() < SENTINELS_MAX || heartbeatsByAddress.containsKey(address))) {
+            heartbeatsByAddress.put(address, new Heard(stream, clock.nowNs()));
         }
     }
 
@@ -96,10 +96,10 @@ public final class WatchingSentinels {
     /// The streams of the sentinels, the most recently heard first.
     private List<Stream> activeStreams() {
         long now = clock.nowNs();
-        sentinels.values().removeIf(heard -> now - heard.atNs() > SENTINEL_TIMEOUT_NS);
-        return sentinels.values().stream()
-                .sorted(Comparator.comparingLong(heard -> now - heard.atNs()))
-                .map(Heard::stream)
+        heartbeatsByAddress.values().removeIf(heard -> now - heard.lastHeardAtNs() > SENTINEL_TIMEOUT_NS);
+        return heartbeatsByAddress.values().stream()
+                .sorted(Comparator.comparingLong(heard -> now - heard.lastHeardAtNs()))
+                .map(Heard::statusStream)
                 .toList();
     }
 
@@ -125,7 +125,9 @@ public final class WatchingSentinels {
 
     /// Called when a sentinel reports the outcome of [#requestHandOver].
     void onHandOverOutcome(HandOverReply outcome) {
-        sentinels.values().forEach(heard -> heard.stream().handOverOutcome.complete(outcome));
+        heartbeatsByAddress
+                .values()
+                .forEach(heard -> heard.statusStream().handOverOutcome.complete(outcome));
     }
 
     private static HandOverReply notConnectedReply() {

@@ -40,14 +40,14 @@ public final class EpochTables {
     /// The shard of a cluster in which the last epoch began, unless that is `shard`; otherwise empty. In a cluster,
     /// the name of an epoch's coordinator ends with `/` and the shard's id.
     public static String foreignShardOfLastEpoch(EpochTable history, String shard) {
-        var coordinator = MasterCheck.coordinatorOf(history);
+        var coordinator = MasterCheck.lastEpochCoordinator(history);
         return coordinator.matches(".*/" + SHARD_ID_REGEX) && !coordinator.endsWith("/" + shard)
                 ? coordinator.substring(coordinator.lastIndexOf('/') + 1)
                 : "";
     }
 
     /// Whether the data that a node found on its disk is a complete, possibly old state of its shard.
-    public static boolean isCompleteShardData(AofLoadResult loaded, String shard) {
+    public static boolean hasLoadedCompleteShard(AofLoadResult loaded, String shard) {
         return loaded.hasFiles()
                 && !loaded.isEdited()
                 && !loaded.epochs().starts().isEmpty()

@@ -57,7 +57,7 @@ public final class Feed implements Quorum.Member {
     /// The epoch and the master for which the feed works.
     ///
     /// @param replacedShardId see [NodeIdentity#replacedShardId()]
-    public record Term(Master master, String shardId, String replacedShardId, ReplicationChain upstream) {}
+    public record Term(Master master, String shardId, String replacedShardId, ReplicationChain replicationChain) {}
 
     /// The size and the frequency of messages.
     ///
@@ -70,7 +70,7 @@ public final class Feed implements Quorum.Member {
     private final Journal journal;
     private final Quorum quorum;
     private final Term term;
-    private final Hello hello;
+    private final Hello replicaHello;
     private final Limits limits;
     private final MonotonicClock clock;
     private final ReplicaProgress progress;
@@ -78,7 +78,7 @@ public final class Feed implements Quorum.Member {
 
     private volatile boolean isSynchronized;
     private volatile @Nullable String endReason;
-    private @Nullable Reader reader;
+    private @Nullable Reader journalReader;
     private long lastSentAtNs;
 
     /// How many bytes of the reader's last poll were sent.
@@ -90,7 +90,7 @@ public final class Feed implements Quorum.Member {
             Journal journal,
             Quorum quorum,
             Term term,
-            Hello hello,
+            Hello replicaHello,
             Limits limits,
             MonotonicClock clock) {
         this.node = node;
@@ -98,7 +98,7 @@ public final class Feed implements Quorum.Member {
         this.journal = journal;
         this.quorum = quorum;
         this.term = term;
-        this.hello = hello;
+        this.replicaHello = replicaHello;
         this.limits = limits;
         this.clock = clock;
         this.wakeTransport = transport::wake;
@@ -108,7 +108,7 @@ public final class Feed implements Quorum.Member {
 
     @Override
     public String nodeId() {
-        return hello.getNodeId();
+        return replicaHello.getNodeId();
     }
 
     @Override
@@ -122,17 +122,17 @@ public final class Feed implements Quorum.Member {
     }
 
     @Override
-    public void confirm(long atNs) {
-        progress.confirm(atNs);
-        wakeForConfirmation();
+    public void requestConfirmation(long atNs) {
+        progress.requestConfirmation(atNs);
+        wakeIfConfirmationDue();
     }
 
     public void onAck(Ack ack) {
         progress.onAck(ack, clock.nowNs());
-        wakeForConfirmation();
+        wakeIfConfirmationDue();
     }
 
-    private void wakeForConfirmation() {
+    private void wakeIfConfirmationDue() {
         if (progress.isConfirmationDue()) {
             transport.wake();
         }
@@ -151,15 +151,15 @@ public final class Feed implements Quorum.Member {
     ///
     /// @return the position from which it continues; negative if it needs a snapshot
     public long tryPartialSync() {
-        long common = EpochTables.commonOffset(journal.epochs(), journal.end(), hello);
-        reader = journal.isRecording() && common >= Math.max(0, node.oldestResumablePosition())
+        long common = EpochTables.commonOffset(journal.epochs(), journal.end(), replicaHello);
+        journalReader = journal.isRecording() && common >= Math.max(0, node.oldestResumablePosition())
                 ? journal.openReader(common)
                 : null;
-        if (reader == null) {
+        if (journalReader == null) {
             return -1;
         }
         progress.onResumed(common);
-        if (common < hello.getOffset()) {
+        if (common < replicaHello.getOffset()) {
             disconnect("the replica must save and remove what it has after " + common);
         }
         isSynchronized = true;
@@ -170,20 +170,20 @@ public final class Feed implements Quorum.Member {
     /// Notes the position of a snapshot. Called at the moment of the snapshot, while nothing is appended.
     public void markSnapshotPosition() {
         journal.startRecording();
-        reader = journal.openReader(journal.end());
+        journalReader = journal.openReader(journal.end());
     }
 
     /// Announces the snapshot to the replica, or ends the feed if the journal was reset meanwhile.
     ///
     /// @return the position of the snapshot
     public long beginSnapshot() {
-        var marked = reader;
+        var marked = journalReader;
         if (marked == null) {
             disconnect("the journal was reset");
             return 0;
         }
         long start = marked.endPosition();
-        long common = EpochTables.commonOffset(journal.epochs(), start, hello);
+        long common = EpochTables.commonOffset(journal.epochs(), start, replicaHello);
         send(welcomeMessage(journal.epochs().truncatedAt(start))
                 .setCommonOffset(Math.max(0, common))
                 .setFull(true)
@@ -210,8 +210,8 @@ public final class Feed implements Quorum.Member {
                 .setMasterId(term.master().id())
                 .setShardId(term.shardId())
                 .setReplacedShardId(term.replacedShardId())
-                .setEpoch(term.upstream().epoch())
-                .addAllUpstream(term.upstream().nodeIds())
+                .setEpoch(term.replicationChain().epoch())
+                .addAllUpstream(term.replicationChain().nodeIds())
                 .setHost(term.master().host())
                 .setPort(term.master().port())
                 .setKeys(node.keyCount())
@@ -222,7 +222,7 @@ public final class Feed implements Quorum.Member {
     /// Sends the records that the journal has now, as far as the transport has room, but at least one message.
     /// Without new records, it sends a heartbeat if one is due.
     public void sendRecordsOrHeartbeat() {
-        var from = Objects.requireNonNull(reader);
+        var from = Objects.requireNonNull(journalReader);
         long end = journal.end();
         if (!sendNextRecords(from)) {
             sendHeartbeatIfDue();
@@ -258,7 +258,7 @@ public final class Feed implements Quorum.Member {
     ///
     /// @return false if there is more to send already
     public boolean trySleepUntilAppend() {
-        var from = Objects.requireNonNull(reader);
+        var from = Objects.requireNonNull(journalReader);
         return !transport.isReady() || (sentBatchBytes == from.polledBytes() && from.runOnNextAppend(wakeTransport));
     }
 
@@ -266,7 +266,7 @@ public final class Feed implements Quorum.Member {
     /// that. Sends nothing if this node is a replica that has lost its own master.
     public void sendHeartbeatIfDue() {
         if ((timeUntilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.upstream() != null) {
-            send(Frames.newBuilder().setOffset(reader == null ? 0 : reader.endPosition()));
+            send(Frames.newBuilder().setOffset(journalReader == null ? 0 : journalReader.endPosition()));
         }
     }
 
@@ -283,7 +283,7 @@ public final class Feed implements Quorum.Member {
             progress.markAckRequestSent(nowNs);
         }
         frames.setAckLater(!isAwaited)
-                .setEpoch(term.upstream().epoch())
+                .setEpoch(term.replicationChain().epoch())
                 .setSentAtNs(nowNs)
                 .setLeaseMs(quorum.leaseMs());
         send(MasterMessage.newBuilder().setFrames(frames), nowNs);
@@ -308,9 +308,9 @@ public final class Feed implements Quorum.Member {
         if (endReason != null) {
             return true;
         }
-        if (reader != null && reader.hasLostPosition()) {
+        if (journalReader != null && journalReader.hasLostPosition()) {
             disconnect("the replica is too far behind");
-        } else if (current != null && !current.equals(term.upstream())) {
+        } else if (current != null && !current.equals(term.replicationChain())) {
             // Disconnect, so that the replica learns the address of its new master. As in Redis, it resumes from
             // its position if it can.
             disconnect("it has another master now, or none");
@@ -320,12 +320,12 @@ public final class Feed implements Quorum.Member {
 
     /// Releases the journal, and returns the last message for the replica.
     public MasterMessage close() {
-        if (reader != null) {
-            reader.close();
+        if (journalReader != null) {
+            journalReader.close();
         }
         return MasterMessage.newBuilder()
                 .setRefusal(Refusal.newBuilder()
-                        .setPromisedEpoch(term.upstream().epoch())
+                        .setPromisedEpoch(term.replicationChain().epoch())
                         .setReason(String.valueOf(endReason)))
                 .build();
     }

@@ -157,8 +157,8 @@ public final class FeedReceiver {
     private volatile Link linkState = Link.CONNECT;
     private volatile boolean isStopped;
     private volatile boolean hasCompleteData;
-    private volatile boolean hasMasterData;
-    private volatile @Nullable ReplicationChain upstream;
+    private volatile boolean hasSyncedWithMaster;
+    private volatile @Nullable ReplicationChain replicationChain;
     private volatile long lastHeardAtNs;
     private volatile long linkDownSinceNs;
     private volatile long snapshotBytesReceived;
@@ -210,29 +210,29 @@ public final class FeedReceiver {
     }
 
     /// The source of the journal; null while the link is down.
-    public @Nullable ReplicationChain upstream() {
-        return linkState == Link.CONNECTED ? upstream : null;
+    public @Nullable ReplicationChain replicationChain() {
+        return linkState == Link.CONNECTED ? replicationChain : null;
     }
 
     /// Whether this node has a complete copy of the shard's data as of some moment, however long ago.
-    public boolean isCaughtUp() {
+    public boolean hasCompleteCopy() {
         return hasCompleteData && linkState != Link.SYNC;
     }
 
     /// Whether it has ever been connected to its master.
-    public boolean hasMasterData() {
-        return hasMasterData;
+    public boolean hasSyncedWithMaster() {
+        return hasSyncedWithMaster;
     }
 
     /// Whether the master's data may replace the data here, whatever that is. Never true once this node has
     /// received the master's data.
     public boolean masterMayReplaceData() {
-        return master.mayReplaceData() && !hasMasterData;
+        return master.mayReplaceData() && !hasSyncedWithMaster;
     }
 
     /// Takes away the master's permission to replace the data here, also for later starts.
     public void forbidDataReplacement() {
-        master = master.withoutDataReplacement();
+        master = master.forbiddingDataReplacement();
     }
 
     public long lastHeardAtNs() {
@@ -421,7 +421,7 @@ public final class FeedReceiver {
             return;
         }
         var history = EpochTables.fromWire(welcome.getHistoryList());
-        if (!needsFullSync && isCommonHistoryOfAnotherShard(welcome)) {
+        if (!needsFullSync && isLookalikeHistoryOfOtherShard(welcome)) {
             needsFullSync = true;
             reconnect();
             return;
@@ -434,7 +434,7 @@ public final class FeedReceiver {
             reconnectToReplaceData();
             return;
         }
-        if (!isMasterSetByOperator() && !masterMayReplaceData() && masterCheck.isOfFormerShard(welcome)) {
+        if (!isMasterSetByOperator() && !masterMayReplaceData() && masterCheck.isMasterOfFormerShard(welcome)) {
             LOG.log(Level.INFO, "The sentinels undo a REPLICAOF: the data of {0} replaces the data here", master);
             reconnectToReplaceData();
             return;
@@ -458,7 +458,7 @@ public final class FeedReceiver {
     }
 
     /// Unrelated journals look alike if one sentinel has begun the same epoch at the same offset in both.
-    private boolean isCommonHistoryOfAnotherShard(Welcome welcome) {
+    private boolean isLookalikeHistoryOfOtherShard(Welcome welcome) {
         return welcome.getCommonOffset() > 0
                 && !identity.shardId().isEmpty()
                 && !identity.shardId().equals(welcome.getShardId());
@@ -466,7 +466,7 @@ public final class FeedReceiver {
 
     private void reconnectToReplaceData() {
         master = Master.atAddress(master.host(), master.port());
-        hasMasterData = false;
+        hasSyncedWithMaster = false;
         reconnect();
     }
 
@@ -485,7 +485,7 @@ public final class FeedReceiver {
         }
         var nodes = new ArrayList<>(welcome.getUpstreamList());
         nodes.add(welcome.getMasterId());
-        upstream = new ReplicationChain(welcome.getEpoch(), List.copyOf(nodes));
+        replicationChain = new ReplicationChain(welcome.getEpoch(), List.copyOf(nodes));
         masterShardId = welcome.getShardId();
         if (welcome.getFull()) {
             rollBack(welcome);
@@ -508,7 +508,8 @@ public final class FeedReceiver {
     }
 
     private void rollBack(Welcome welcome) throws IOException, InterruptedException {
-        if (!new Rollback(node, journal, master).run(welcome.getCommonOffset(), welcome.getFull(), needsFullSync)) {
+        if (!new Rollback(node, journal, master)
+                .rollBackTo(welcome.getCommonOffset(), welcome.getFull(), needsFullSync)) {
             needsFullSync = !welcome.getFull();
             hasCompleteData = hasCompleteData && !node.hasUnappliedRecord();
         }
@@ -539,10 +540,10 @@ public final class FeedReceiver {
     /// master's data.
     private void markLinkUp(EpochTable history) throws IOException {
         if (masterMayReplaceData()) {
-            identity.adoptShardAndEpoch(masterShardId, history.epoch(), MasterCheck.coordinatorOf(history));
+            identity.adoptShardAndEpoch(masterShardId, history.epoch(), MasterCheck.lastEpochCoordinator(history));
         }
         linkState = Link.CONNECTED;
-        hasMasterData = true;
+        hasSyncedWithMaster = true;
         hasCompleteData = true;
         linkError = "";
         retryDelayMs = RETRY_MS_MIN;

@@ -25,11 +25,12 @@ final class HeldReplies {
     private record Held(Reply reply, ReplyGate.Waiter waiter) {}
 
     private final Rule safetyRule;
-    private final Queue<Held> waitingReplies = new PriorityQueue<>(
-            Comparator.<Held>comparingLong(held -> held.reply.position).thenComparingLong(held -> held.reply.madeAtNs));
+    private final Queue<Held> waitingReplies =
+            new PriorityQueue<>(Comparator.<Held>comparingLong(held -> held.reply.position)
+                    .thenComparingLong(held -> held.reply.createdAtNs));
 
     /// The number of the last period as master that has ended. Its replies must not be sent any more.
-    private volatile long endedMasterPeriod;
+    private volatile long lastEndedMasterPeriod;
 
     /// How many replies were cancelled since the queue was last purged. Guarded by the queue.
     private int cancelledCount;
@@ -60,10 +61,10 @@ final class HeldReplies {
 
     /// Drops all waiting replies of a period as master, and later ones, because the period has ended and they can
     /// never become safe.
-    void dropAllOfPeriod(long masterPeriod) {
+    void dropRepliesOfMasterPeriod(long masterPeriod) {
         List<Held> lost;
         synchronized (waitingReplies) {
-            endedMasterPeriod = masterPeriod;
+            lastEndedMasterPeriod = masterPeriod;
             lost = List.copyOf(waitingReplies);
             waitingReplies.clear();
         }
@@ -79,25 +80,25 @@ final class HeldReplies {
     private final class Reply implements ReplyGate.Condition {
         private final long masterPeriod;
         private final long position;
-        private final long madeAtNs;
+        private final long createdAtNs;
 
         /// Stays true once the condition was met: a lease may end while a large reply is still being sent.
-        private volatile boolean wasMet;
+        private volatile boolean wasConditionMet;
 
         private boolean isCancelled;
 
-        Reply(long masterPeriod, long position, long madeAtNs) {
+        Reply(long masterPeriod, long position, long createdAtNs) {
             this.masterPeriod = masterPeriod;
             this.position = position;
-            this.madeAtNs = madeAtNs;
+            this.createdAtNs = createdAtNs;
         }
 
         @Override
         public boolean isMet() {
-            if (!wasMet && masterPeriod > endedMasterPeriod && safetyRule.isSafe(position, madeAtNs)) {
-                wasMet = true;
+            if (!wasConditionMet && masterPeriod > lastEndedMasterPeriod && safetyRule.isSafe(position, createdAtNs)) {
+                wasConditionMet = true;
             }
-            return wasMet;
+            return wasConditionMet;
         }
 
         /// Removes cancelled replies in batches, because each removal scans the queue.
@@ -117,7 +118,7 @@ final class HeldReplies {
         public void notifyWhenMet(ReplyGate.Waiter waiter) {
             boolean isLost;
             synchronized (waitingReplies) {
-                isLost = !wasMet && masterPeriod <= endedMasterPeriod;
+                isLost = !wasConditionMet && masterPeriod <= lastEndedMasterPeriod;
                 if (!isLost && !isCancelled) {
                     waitingReplies.add(new Held(this, waiter));
                 }

@@ -73,7 +73,7 @@ public final class JournalGate implements ReplyGate {
     /// Drops all held replies. Called when this node is not the master any more, because the next master may lack
     /// the writes on which they depend.
     void dropHeldReplies() {
-        repliesAwaitingFsync.dropAllOfPeriod(0);
-        repliesAwaitingDiskSpace.dropAllOfPeriod(0);
+        repliesAwaitingFsync.dropRepliesOfMasterPeriod(0);
+        repliesAwaitingDiskSpace.dropRepliesOfMasterPeriod(0);
     }
 }

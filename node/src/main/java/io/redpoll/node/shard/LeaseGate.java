@@ -23,7 +23,7 @@ public final class LeaseGate implements ReplyGate {
     public LeaseGate(WriteLease lease, StrictGate strictGate) {
         this.lease = lease;
         this.strictGate = strictGate;
-        this.heldReplies = new HeldReplies((_, _) -> lease.allowsReply());
+        this.heldReplies = new HeldReplies((_, _) -> lease.mayAcknowledgeWrite());
     }
 
     @Override
@@ -45,7 +45,7 @@ public final class LeaseGate implements ReplyGate {
     }
 
     private @Nullable Condition withLeaseCondition(@Nullable Condition strictCondition) {
-        if (strictCondition == null && lease.allowsReply()) {
+        if (strictCondition == null && lease.mayAcknowledgeWrite()) {
             return null;
         }
         var renewal = heldReplies.newCondition(dropGeneration.get(), 0, 0);
@@ -62,7 +62,7 @@ public final class LeaseGate implements ReplyGate {
         if (lease.renewIfDue()) {
             heldReplies.releaseSafeReplies();
         } else {
-            heldReplies.dropAllOfPeriod(dropGeneration.getAndIncrement());
+            heldReplies.dropRepliesOfMasterPeriod(dropGeneration.getAndIncrement());
         }
     }
 

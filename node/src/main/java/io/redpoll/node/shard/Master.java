@@ -12,7 +12,7 @@ public record Master(String id, String host, int port, boolean usesPsync, boolea
     }
 
     /// A node that a sentinel, the cluster map or FAILOVER has named.
-    public static Master ofNode(String id, String host, int port) {
+    public static Master withIdAndAddress(String id, String host, int port) {
         return new Master(id, host, port, false, false);
     }
 
@@ -35,11 +35,11 @@ public record Master(String id, String host, int port, boolean usesPsync, boolea
         return host.equals(other.host) && port == other.port;
     }
 
-    Master withDataReplacement() {
+    Master allowingDataReplacement() {
         return new Master(id, host, port, usesPsync, true);
     }
 
-    public Master withoutDataReplacement() {
+    public Master forbiddingDataReplacement() {
         return new Master(id, host, port, usesPsync, false);
     }
 

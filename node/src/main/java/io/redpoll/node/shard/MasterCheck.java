@@ -29,7 +29,7 @@ public final class MasterCheck {
     public static final String REPLICATION_CYCLE_REASON =
             "it is a replica of this node, so neither of the two has a master. Send REPLICAOF NO ONE to the one that should be the master";
 
-    private static final int CHAIN_LENGTH_MAX = 256;
+    private static final int REPLICATION_CHAIN_LENGTH_MAX = 256;
 
     private final NodeIdentity identity;
     private final Journal journal;
@@ -48,7 +48,7 @@ public final class MasterCheck {
     static boolean isWellFormed(Welcome welcome) {
         return Ids.isValid(welcome.getMasterId())
                 && Ids.isValid(welcome.getShardId())
-                && welcome.getUpstreamCount() <= CHAIN_LENGTH_MAX
+                && welcome.getUpstreamCount() <= REPLICATION_CHAIN_LENGTH_MAX
                 && welcome.getUpstreamList().stream().allMatch(Ids::isValid)
                 && Epochs.isPlausible(welcome.getEpoch())
                 && LongStream.of(welcome.getStartOffset(), welcome.getCommonOffset())
@@ -76,14 +76,14 @@ public final class MasterCheck {
             return null;
         }
         if (welcome.getEpoch() < identity.promisedEpoch()) {
-            return olderEpochReason(welcome);
+            return staleEpochRefusalReason(welcome);
         }
         var risk = dataLossReason(welcome, history);
         if (risk != null) {
             return risk + ". The data here is kept. " + operatorAdvice(master);
         }
         identity.joinShard(welcome.getShardId());
-        identity.promiseEpoch(welcome.getEpoch(), coordinatorOf(history));
+        identity.promiseEpoch(welcome.getEpoch(), lastEpochCoordinator(history));
         return null;
     }
 
@@ -94,22 +94,22 @@ public final class MasterCheck {
             return null;
         }
         return welcome.getEpoch() < identity.promisedEpoch()
-                ? olderEpochReason(welcome)
+                ? staleEpochRefusalReason(welcome)
                 : dataLossReason(welcome, history);
     }
 
     /// Whether the master is of a shard that this node has left because of REPLICAOF.
-    boolean isOfFormerShard(Welcome welcome) {
+    boolean isMasterOfFormerShard(Welcome welcome) {
         return !isInCluster && identity.mayReturnToShard(welcome.getShardId());
     }
 
-    private String olderEpochReason(Welcome welcome) {
+    private String staleEpochRefusalReason(Welcome welcome) {
         return "it is the master in epoch " + welcome.getEpoch() + ", and epoch " + identity.promisedEpoch()
                 + " is promised";
     }
 
     /// The coordinator of the last epoch; empty if there is no epoch.
-    public static String coordinatorOf(EpochTable history) {
+    public static String lastEpochCoordinator(EpochTable history) {
         var last = history.last();
         return last == null ? "" : last.coordinator();
     }
@@ -141,7 +141,7 @@ public final class MasterCheck {
         // A master that restarted from an old file began its epoch without an election, so a newer epoch alone
         // does not prove that it was elected.
         boolean isElectedSince =
-                welcome.getEpoch() > epoch && !coordinatorOf(history).endsWith(EpochTables.FROM_SNAPSHOT_SUFFIX);
+                welcome.getEpoch() > epoch && !lastEpochCoordinator(history).endsWith(EpochTables.FROM_SNAPSHOT_SUFFIX);
         long common = commonOffset(history);
         if (common > 0
                 && common < journal.end()

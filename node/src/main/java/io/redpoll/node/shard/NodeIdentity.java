@@ -57,7 +57,7 @@ public final class NodeIdentity {
     }
 
     /// Whether this node began its last epoch without a sentinel, and without FAILOVER on another node.
-    public boolean hasAppointedItself() {
+    public boolean isLastEpochSelfPromoted() {
         return coordinator().startsWith(nodeId() + "/");
     }
 

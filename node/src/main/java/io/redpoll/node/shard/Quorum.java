@@ -23,7 +23,7 @@ public final class Quorum {
         ReplicaProgress progress();
 
         /// Asks the replica to answer a message that is sent after this time. Never blocks.
-        void confirm(long atNs);
+        void requestConfirmation(long atNs);
 
         /// Disconnects the replica. It stops counting as online at once.
         void disconnect(String reason);
@@ -77,7 +77,7 @@ public final class Quorum {
 
     /// The IDs of the replicas, voters or not, that have the journal up to a position, and have said so in answer
     /// to a message that was sent at `atNs` or later. The replica may have deleted its data since an older one.
-    List<String> replicaIdsWithPositionSince(long atNs, long position, Durability durability) {
+    List<String> replicasThatAckedSince(long atNs, long position, Durability durability) {
         return members.stream()
                 .filter(member -> member.isOnline()
                         && member.progress().confirmedAtNs() - atNs >= 0
@@ -88,19 +88,19 @@ public final class Quorum {
 
     /// How many voters have answered since a time and store the journal as strict mode requires.
     public int countAnsweringVoters(long sinceNs, StrictConfig config) {
-        return countAnswering(sinceNs, config, this::isVoter);
+        return countAnsweringMembers(sinceNs, config, this::isVoter);
     }
 
     /// Like [#countAnsweringVoters], but includes the replicas that are not voters yet.
     public int countAnsweringReplicas(long sinceNs, StrictConfig config) {
-        return countAnswering(sinceNs, config, Member::isOnline);
+        return countAnsweringMembers(sinceNs, config, Member::isOnline);
     }
 
-    private int countAnswering(long sinceNs, StrictConfig config, Predicate<Member> filter) {
+    private int countAnsweringMembers(long sinceNs, StrictConfig config, Predicate<Member> filter) {
         int count = 0;
         for (var member : members) {
             boolean answers =
-                    member.progress().heardAtNs() - sinceNs >= 0 && ackedPosition(member, config.durability()) > 0;
+                    member.progress().lastHeardAtNs() - sinceNs >= 0 && ackedPosition(member, config.durability()) > 0;
             count += answers && filter.test(member) ? 1 : 0;
         }
         return count;
@@ -118,9 +118,9 @@ public final class Quorum {
     /// Asks all nodes whether they still follow this one.
     ///
     /// @param atNs the current time
-    public void confirm(long atNs) {
+    public void requestConfirmations(long atNs) {
         for (var member : members) {
-            member.confirm(atNs);
+            member.requestConfirmation(atNs);
         }
     }
 
@@ -134,11 +134,11 @@ public final class Quorum {
     }
 
     /// Makes the replicas acknowledge what they have, and their next messages, at once.
-    public void askForAcknowledgements(long nowNs) {
+    public void requestImmediateAcks(long nowNs) {
         boolean wasAwaited = needsImmediateAcks(nowNs);
         lastAckWaitAtNs = nowNs;
         if (!wasAwaited) {
-            confirm(nowNs);
+            requestConfirmations(nowNs);
         }
     }
 
@@ -147,11 +147,11 @@ public final class Quorum {
         return isStrict || Math.abs(nowNs - lastAckWaitAtNs) < IMMEDIATE_ACKS_PERIOD_NS;
     }
 
-    boolean isEmpty() {
+    boolean hasNoReplicas() {
         return members.isEmpty();
     }
 
-    void strict(boolean isEnabled) {
+    void setStrict(boolean isEnabled) {
         isStrict = isEnabled;
     }
 }

@@ -17,7 +17,7 @@ public final class ReplicaProgress {
     private volatile long receivedPosition;
     private volatile long durablePosition;
     private volatile boolean isDiskFull;
-    private volatile long heardAtNs;
+    private volatile long lastHeardAtNs;
 
     /// The send time of the last message that the replica has acknowledged.
     private volatile long confirmedAtNs;
@@ -29,7 +29,7 @@ public final class ReplicaProgress {
     private final AtomicLong confirmationWantedAtNs;
 
     public ReplicaProgress(long nowNs) {
-        heardAtNs = nowNs;
+        lastHeardAtNs = nowNs;
         confirmedAtNs = nowNs - DISTANT_PAST_NS;
         ackRequestSentAtNs = confirmedAtNs;
         confirmationWantedAtNs = new AtomicLong(confirmedAtNs);
@@ -49,13 +49,13 @@ public final class ReplicaProgress {
         return isDiskFull;
     }
 
-    public long heardAtNs() {
-        return heardAtNs;
+    public long lastHeardAtNs() {
+        return lastHeardAtNs;
     }
 
     /// Counts the replica as connected, without an acknowledgement.
     public void markHeard(long nowNs) {
-        heardAtNs = nowNs;
+        lastHeardAtNs = nowNs;
     }
 
     /// A time at which the replica still recognized this node as its master.
@@ -69,7 +69,7 @@ public final class ReplicaProgress {
     }
 
     /// Requests an acknowledgement of a message that is sent after this time.
-    public void confirm(long atNs) {
+    public void requestConfirmation(long atNs) {
         confirmationWantedAtNs.accumulateAndGet(atNs, (known, asked) -> asked - known > 0 ? asked : known);
     }
 
@@ -90,7 +90,7 @@ public final class ReplicaProgress {
         if (isDiskFull != ack.getDiskFull()) {
             isDiskFull = ack.getDiskFull();
         }
-        heardAtNs = nowNs;
+        lastHeardAtNs = nowNs;
         if (ack.getSentAtNs() != 0) {
             confirmedAtNs = ack.getSentAtNs();
         }

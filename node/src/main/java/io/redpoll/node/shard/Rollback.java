@@ -16,7 +16,7 @@ record Rollback(FeedReceiver.Node node, Journal journal, Master master) {
     /// @param isFullSync whether a full resynchronization follows, which replaces the rest
     /// @param isDataUnusable whether the data here is already known to need a full resynchronization
     /// @return false if the writes are still in the data, and no file keeps them
-    boolean run(long commonOffset, boolean isFullSync, boolean isDataUnusable)
+    boolean rollBackTo(long commonOffset, boolean isFullSync, boolean isDataUnusable)
             throws IOException, InterruptedException {
         long end = journal.end();
         if (commonOffset >= end || journal.epochs().starts().isEmpty() || (isFullSync && node.keyCount() == 0)) {

@@ -19,7 +19,7 @@ public final class ShardAssignment {
     private final ShardRole role;
     private final ShardRole.Effects effects;
     private final NodeIdentity identity;
-    private final Master self;
+    private final Master selfAsMaster;
 
     /// Whether this node is configured for a cluster, but is missing from the cluster map.
     private boolean isMissingFromMap;
@@ -28,7 +28,7 @@ public final class ShardAssignment {
         this.role = role;
         this.effects = effects;
         this.identity = role.identity();
-        this.self = role.self();
+        this.selfAsMaster = role.selfAsMaster();
     }
 
     /// Switches this node to the shard and the master that the map names, if they have changed.
@@ -54,7 +54,7 @@ public final class ShardAssignment {
     }
 
     private void apply(SlotMap map, ShardEntry shard) throws IOException {
-        if (role.isOfOtherShard(shard.getId()) && (effects.keyCount() == 0 || isFirstMasterOf(shard))) {
+        if (role.belongsToOtherShard(shard.getId()) && (effects.keyCount() == 0 || isFirstMasterOf(shard))) {
             changeShard(shard);
         }
         role.joinShardIfUnassigned(shard.getId());
@@ -63,16 +63,16 @@ public final class ShardAssignment {
             becomeMasterIfAlone(map);
             return;
         }
-        var target = Master.ofNode(master.getId(), master.getHost(), master.getPeerPort());
-        if (role.isOfOtherShard(shard.getId()) && isRedundantReplicaOf(map.shard(identity.shardId()))) {
-            role.followAssigned(target.withDataReplacement());
+        var target = Master.withIdAndAddress(master.getId(), master.getHost(), master.getPeerPort());
+        if (role.belongsToOtherShard(shard.getId()) && isRedundantReplicaOf(map.shard(identity.shardId()))) {
+            role.followAssignedMaster(target.allowingDataReplacement());
             return;
         }
         var refusal = role.followRefusalReason(shard.getId(), shard.getEpoch(), target);
         if (refusal == null) {
             boolean hasFormerData =
                     effects.keyCount() > 0 && isRedundantReplicaOf(map.shard(role.formerShardOfJournal()));
-            role.followAssigned(hasFormerData ? target.withDataReplacement() : target);
+            role.followAssignedMaster(hasFormerData ? target.allowingDataReplacement() : target);
         } else {
             LOG.log(Level.INFO, "Not following {0}, the master in the cluster map: {1}", new Object[] {target, refusal
             });
@@ -84,7 +84,7 @@ public final class ShardAssignment {
         if (map.version() == 0 && map.assignedSlotCount() == HashSlot.COUNT && !role.isMaster()) {
             role.becomeMaster(
                     role.nextEpoch(),
-                    EpochTables.coordinatorWithShardId(role.newOwnCoordinatorName(), identity.shardId()));
+                    EpochTables.coordinatorWithShardId(role.newCoordinatorNameForSelf(), identity.shardId()));
         }
     }
 
@@ -144,8 +144,9 @@ public final class ShardAssignment {
             return;
         }
         isMissingFromMap = true;
-        var former =
-                map.nodes().stream().filter(other -> hasAddress(other, self)).findFirst();
+        var former = map.nodes().stream()
+                .filter(other -> hasAddress(other, selfAsMaster))
+                .findFirst();
         if (former.isPresent()) {
             LOG.log(
                     Level.WARNING,

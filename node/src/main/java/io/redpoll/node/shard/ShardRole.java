@@ -108,7 +108,7 @@ public final class ShardRole {
     private final Effects effects;
     private final MasterState masterState;
     private final NodeIdentity identity;
-    private final Master self;
+    private final Master selfAsMaster;
     private final Journal journal;
     private final ServingState servingState;
     private final StrictAgreement strictAgreement;
@@ -120,13 +120,13 @@ public final class ShardRole {
 
     private long masterPeriodCount;
 
-    /// @param self the id and address under which other nodes would follow this node
+    /// @param selfAsMaster the id and address under which other nodes would follow this node
     /// @param lease the lease that this node grants to its master
     public ShardRole(
             Effects effects,
             MasterState masterState,
             NodeIdentity identity,
-            Master self,
+            Master selfAsMaster,
             Journal journal,
             ServingState servingState,
             StrictAgreement strictAgreement,
@@ -135,14 +135,14 @@ public final class ShardRole {
         this.effects = effects;
         this.masterState = masterState;
         this.identity = identity;
-        this.self = self;
+        this.selfAsMaster = selfAsMaster;
         this.journal = journal;
         this.servingState = servingState;
         this.strictAgreement = strictAgreement;
         this.lease = lease;
         this.random = random;
         this.incarnation = random.nextLong();
-        servingState.restrict(ServingState.REPLICA);
+        servingState.addRestrictions(ServingState.REPLICA);
     }
 
     NodeIdentity identity() {
@@ -150,8 +150,8 @@ public final class ShardRole {
     }
 
     /// The id and address under which other nodes would follow this node.
-    Master self() {
-        return self;
+    Master selfAsMaster() {
+        return selfAsMaster;
     }
 
     public boolean isMaster() {
@@ -186,7 +186,7 @@ public final class ShardRole {
     /// The name of this node as the coordinator of an epoch. The name is different after each start: after a crash,
     /// the journal on disk may be shorter than what replicas have received, and replicas must not mistake new
     /// records at those positions for the old ones.
-    public String newOwnCoordinatorName() {
+    public String newCoordinatorNameForSelf() {
         return identity.nodeId() + "/" + Long.toHexString(random.nextLong());
     }
 
@@ -236,7 +236,7 @@ public final class ShardRole {
                 || !Ids.isValid(request.getShardId())) {
             return "the epoch, its coordinator or the shard is invalid";
         }
-        if (isOfOtherShard(request.getShardId())) {
+        if (belongsToOtherShard(request.getShardId())) {
             return "this node is of shard " + identity.shardId();
         }
         long known = Math.max(identity.promisedEpoch(), journal.epochs().epoch());
@@ -250,7 +250,7 @@ public final class ShardRole {
         return epoch == identity.promisedEpoch() && coordinator.equals(identity.coordinator());
     }
 
-    boolean isOfOtherShard(String shard) {
+    boolean belongsToOtherShard(String shard) {
         return !shard.isEmpty() && !identity.shardId().isEmpty() && !shard.equals(identity.shardId());
     }
 
@@ -275,7 +275,7 @@ public final class ShardRole {
                     .setVotersVersion(request.getVotersVersion())
                     .build());
             effects.onElected();
-            begin(request.getEpoch(), request.getCoordinator());
+            beginEpochAsMaster(request.getEpoch(), request.getCoordinator());
         }
         return LeadReply.newBuilder()
                 .setPromoted(refusal == null)
@@ -285,7 +285,7 @@ public final class ShardRole {
     }
 
     private @Nullable String promotionRefusalReason(LeadRequest request) {
-        if (isOfOtherShard(request.getShardId())) {
+        if (belongsToOtherShard(request.getShardId())) {
             return "this node is of shard " + identity.shardId();
         }
         if (!isPromisedTo(request.getEpoch(), request.getCoordinator())) {
@@ -309,17 +309,17 @@ public final class ShardRole {
             return "in the middle of a full resynchronization";
         }
         // Its final snapshot may lack the last writes, but it would be the master after its restart.
-        return servingState.is(ServingState.SHUTTING_DOWN) ? SHUTTING_DOWN_REASON : null;
+        return servingState.hasRestriction(ServingState.SHUTTING_DOWN) ? SHUTTING_DOWN_REASON : null;
     }
 
     /// Becomes the master in an epoch. Either this node must have promised the epoch, or no other node can know of
     /// it.
     public void becomeMaster(long epoch, String coordinator) throws IOException {
         strictAgreement.applyRequest(AgreeRequest.getDefaultInstance());
-        begin(epoch, coordinator);
+        beginEpochAsMaster(epoch, coordinator);
     }
 
-    private void begin(long epoch, String coordinator) throws IOException {
+    private void beginEpochAsMaster(long epoch, String coordinator) throws IOException {
         if (identity.shardId().isEmpty()) {
             var id = new byte[SHARD_ID_BYTES];
             random.nextBytes(id);
@@ -337,7 +337,7 @@ public final class ShardRole {
             servingState.setMasterGeneration(++masterPeriodCount);
         }
         masterState.setMaster(true);
-        servingState.liftRestrictions(ServingState.REPLICA | ServingState.STALE);
+        servingState.liftRestrictions(ServingState.REPLICA | ServingState.STALE_REPLICA);
         effects.onBecameMaster();
         LOG.log(Level.INFO, "MASTER MODE enabled: master in epoch {0} from position {1}", new Object[] {
             Long.toString(epoch), Long.toString(journal.end())
@@ -348,7 +348,7 @@ public final class ShardRole {
     public AgreeReply agreeOnVoters(AgreeRequest request) {
         return isMaster()
                 ? strictAgreement
-                        .applyAndReport(request, identity.nodeId())
+                        .applyRequestAndReply(request, identity.nodeId())
                         .setEpoch(masterEpoch())
                         .build()
                 : AgreeReply.getDefaultInstance();
@@ -357,7 +357,7 @@ public final class ShardRole {
     /// Stops being the master. Returns when all writes in progress have ended.
     public void stepDown(String reason) {
         masterState.setMaster(false);
-        servingState.restrict(ServingState.REPLICA);
+        servingState.addRestrictions(ServingState.REPLICA);
         servingState.liftRestrictions(ServingState.TOO_FEW_REPLICAS | ServingState.NO_QUORUM);
         effects.awaitWrites();
         long ended = servingState.masterGeneration();
@@ -386,19 +386,20 @@ public final class ShardRole {
 
     /// Follows a master, unless its epoch is older than the epoch that this node has promised.
     public FollowReply follow(FollowRequest request) throws IOException {
-        var target = Master.ofNode(request.getMasterId(), request.getMasterHost(), request.getMasterPort());
+        var target = Master.withIdAndAddress(request.getMasterId(), request.getMasterHost(), request.getMasterPort());
         var refusal = followRefusalReason(request.getShardId(), request.getEpoch(), target);
         if (isMasterInEpoch(request.getEpoch())
-                && identity.hasAppointedItself()
-                && !isOfOtherShard(request.getShardId())
+                && identity.isLastEpochSelfPromoted()
+                && !belongsToOtherShard(request.getShardId())
                 && !target.id().equals(identity.nodeId())) {
             resolveEpochConflict();
         }
         // Connect even to the master of an older epoch: it learns of the promise from this node's Hello, and steps
         // down. Otherwise a failed election would leave this node without a master forever.
-        boolean mayContactOldMaster = !isMaster() && !effects.isFollowing() && !isOfOtherShard(request.getShardId());
+        boolean mayContactOldMaster =
+                !isMaster() && !effects.isFollowing() && !belongsToOtherShard(request.getShardId());
         if (refusal == null || (mayContactOldMaster && request.getEpoch() < identity.promisedEpoch())) {
-            followAssigned(target);
+            followAssignedMaster(target);
         }
         return FollowReply.newBuilder()
                 .setFollowing(refusal == null)
@@ -407,7 +408,7 @@ public final class ShardRole {
     }
 
     /// Follows a master that the sentinels or the cluster map have named.
-    public void followAssigned(Master master) throws IOException {
+    public void followAssignedMaster(Master master) throws IOException {
         effects.onMasterAssigned(master);
         follow(master);
     }
@@ -427,7 +428,7 @@ public final class ShardRole {
     /// the data of the two apart only by the epoch. With a newer one, they undo this like any manual promotion.
     private void resolveEpochConflict() throws IOException {
         stepDown("another node is the master in epoch " + masterEpoch() + ", too");
-        becomeMaster(nextEpoch(), newOwnCoordinatorName());
+        becomeMaster(nextEpoch(), newCoordinatorNameForSelf());
     }
 
     /// The reason why this node must not follow a master; null if it may.
@@ -436,10 +437,10 @@ public final class ShardRole {
         if (target.id().equals(identity.nodeId())) {
             return "that is this node";
         }
-        if (self.hasSameAddress(target)) {
+        if (selfAsMaster.hasSameAddress(target)) {
             return "that node no longer exists, and this one has its address; the shard needs another master";
         }
-        if (isOfOtherShard(shard) && effects.keyCount() > 0) {
+        if (belongsToOtherShard(shard) && effects.keyCount() > 0) {
             return "this node has data of shard " + identity.shardId();
         }
         if (epoch < identity.promisedEpoch()) {

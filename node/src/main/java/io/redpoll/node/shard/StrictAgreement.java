@@ -36,11 +36,11 @@ public final class StrictAgreement {
     /// The request that this master obeys. It has no nodes until a sentinel has sent one.
     private volatile AgreeRequest appliedRequest = AgreeRequest.getDefaultInstance();
 
-    private volatile Set<String> countedNodeIds = Set.of();
+    private volatile Set<String> countedReplicaIds = Set.of();
 
     /// The highest `k` that elections may rely on: the stored one, or one that this master has reported since. The
     /// sentinels can commit a report at any time until the version changes.
-    private volatile int replicasElectionsRelyOn = UNLIMITED;
+    private volatile int ackCountAssumedByElections = UNLIMITED;
 
     private @Nullable Barrier barrier;
 
@@ -54,7 +54,7 @@ public final class StrictAgreement {
     }
 
     /// The configured `k`; 0 if replies do not wait for replicas.
-    public int configuredReplicaCount() {
+    public int configuredAckCount() {
         var settings = config;
         return settings.isStrict() ? settings.requiredReplicas() : 0;
     }
@@ -65,19 +65,19 @@ public final class StrictAgreement {
     }
 
     /// Whether replies need not wait for the sentinels.
-    public boolean isReached() {
-        int replicas = configuredReplicaCount();
-        return replicas == 0 || isEnoughReplicas(replicas);
+    public boolean isAgreementReached() {
+        int replicas = configuredAckCount();
+        return replicas == 0 || isAckCountSafeForElections(replicas);
     }
 
     /// Whether every election finds a write that this many counted replicas have.
-    boolean isEnoughReplicas(int replicas) {
-        return replicas >= replicasElectionsRelyOn || !hasSentinels.getAsBoolean();
+    boolean isAckCountSafeForElections(int replicas) {
+        return replicas >= ackCountAssumedByElections || !hasSentinels.getAsBoolean();
     }
 
     /// Whether the acknowledgements of a replica count.
     public boolean countsAcksFrom(String nodeId) {
-        var nodes = countedNodeIds;
+        var nodes = countedReplicaIds;
         return nodes.isEmpty() || nodes.contains(nodeId) || !hasSentinels.getAsBoolean();
     }
 
@@ -94,8 +94,8 @@ public final class StrictAgreement {
     /// @param request the default instance if no sentinel has elected this node
     synchronized void applyRequest(AgreeRequest request) {
         appliedRequest = request;
-        countedNodeIds = new HashSet<>(request.getNodesList()); // Set.copyOf is slow for equal hash codes
-        replicasElectionsRelyOn = unlimitedIfZero(request.getStrictReplicas());
+        countedReplicaIds = new HashSet<>(request.getNodesList()); // Set.copyOf is slow for equal hash codes
+        ackCountAssumedByElections = unlimitedIfZero(request.getStrictReplicas());
         barrier = null;
     }
 
@@ -106,25 +106,25 @@ public final class StrictAgreement {
     /// Obeys a request unless it is outdated, and reports what the sentinels need for their next step.
     ///
     /// @param ownNodeId the id of this node, which must be the master
-    synchronized AgreeReply.Builder applyAndReport(AgreeRequest request, String ownNodeId) {
+    synchronized AgreeReply.Builder applyRequestAndReply(AgreeRequest request, String ownNodeId) {
         if (appliedRequest.getNodesCount() == 0 || request.getVotersVersion() > votersVersion()) {
             applyRequest(request);
         }
-        int replicas = configuredReplicaCount();
+        int replicas = configuredAckCount();
         var reply = AgreeReply.newBuilder().setStrictReplicas(replicas).setVotersVersion(votersVersion());
-        boolean hasReportedMore = replicasElectionsRelyOn
+        boolean hasReportedMore = ackCountAssumedByElections
                 > Math.max(unlimitedIfZero(replicas), unlimitedIfZero(appliedRequest.getStrictReplicas()));
         if (hasReportedMore || !request.equals(appliedRequest)) {
             return reply.setNeedsNewVersion(true);
         }
-        replicasElectionsRelyOn = Math.max(replicasElectionsRelyOn, unlimitedIfZero(replicas));
+        ackCountAssumedByElections = Math.max(ackCountAssumedByElections, unlimitedIfZero(replicas));
         var reached = requestBarrierConfirmation();
         var durability = config.isAppendOnly() ? config.durability() : Durability.MEMORY;
         if (!config.requiresDiskDurability()
                 || (journal.file().hasFile() && journal.file().durable() >= reached.position())) {
             reply.addHolders(ownNodeId);
         }
-        return reply.addAllHolders(quorum.replicaIdsWithPositionSince(reached.atNs(), reached.position(), durability));
+        return reply.addAllHolders(quorum.replicasThatAckedSince(reached.atNs(), reached.position(), durability));
     }
 
     private Barrier requestBarrierConfirmation() {
@@ -133,7 +133,7 @@ public final class StrictAgreement {
             known = new Barrier(journal.end(), clock.nowNs());
             barrier = known;
         }
-        quorum.confirm(known.atNs());
+        quorum.requestConfirmations(known.atNs());
         return known;
     }
 }

@@ -50,7 +50,7 @@ public final class StrictGate implements ReplyGate {
     private volatile StrictConfig config = StrictConfig.OFF;
 
     /// Since when replicas have been granting leases.
-    private volatile long leasesSinceNs;
+    private volatile long leasesGrantedSinceNs;
 
     public StrictGate(
             Journal journal,
@@ -72,11 +72,11 @@ public final class StrictGate implements ReplyGate {
         boolean givesLeases = next.isStrict() && next.readMode() == Reads.LEASE;
         if (givesLeases && quorum.leaseMs() == 0) {
             quorum.setLeaseMs(Lease.DURATION_MS_MAX);
-            leasesSinceNs = clock.nowNs();
+            leasesGrantedSinceNs = clock.nowNs();
         } else if (!givesLeases) {
             quorum.setLeaseMs(0);
         }
-        quorum.strict(next.isStrict());
+        quorum.setStrict(next.isStrict());
         config = next;
         agreement.configure(next);
         releaseSafeReplies();
@@ -84,7 +84,7 @@ public final class StrictGate implements ReplyGate {
 
     /// Whether there are replicas, and replies outside of strict mode wait neither for them nor for the disk.
     boolean repliesBeforeReplication() {
-        return !quorum.isEmpty() && !journalGate.holdsRepliesForFsync();
+        return !quorum.hasNoReplicas() && !journalGate.holdsRepliesForFsync();
     }
 
     public StrictConfig config() {
@@ -123,7 +123,7 @@ public final class StrictGate implements ReplyGate {
         long position = journal.end();
         boolean isSafe = isReplySafe(position, madeAtNs);
         if (!isSafe || !quorum.isConfirmedByVoters(madeAtNs - LEASE_NS / 2, settings.requiredReplicas())) {
-            quorum.confirm(madeAtNs);
+            quorum.requestConfirmations(madeAtNs);
         }
         return isSafe ? null : heldReplies.newCondition(masterPeriod, position, madeAtNs);
     }
@@ -131,7 +131,7 @@ public final class StrictGate implements ReplyGate {
     private boolean isReplySafe(long position, long madeAtNs) {
         var settings = config;
         return settings.isStrict()
-                ? agreement.isEnoughReplicas(settings.requiredReplicas())
+                ? agreement.isAckCountSafeForElections(settings.requiredReplicas())
                         && isReplicated(position, settings)
                         && isStillMasterAt(madeAtNs, settings)
                 : journalGate.isDurableEnough(position);
@@ -152,7 +152,7 @@ public final class StrictGate implements ReplyGate {
     private boolean hasLease(StrictConfig settings) {
         long sinceNs = clock.nowNs() - LEASE_NS;
         return quorum.isConfirmedByVoters(
-                sinceNs - leasesSinceNs > 0 ? sinceNs : leasesSinceNs, settings.requiredReplicas());
+                sinceNs - leasesGrantedSinceNs > 0 ? sinceNs : leasesGrantedSinceNs, settings.requiredReplicas());
     }
 
     /// Whether all writes up to a position are as safe as the mode requires.
@@ -180,7 +180,7 @@ public final class StrictGate implements ReplyGate {
     /// @param masterPeriod the number of the period as master that has ended
     /// @param isReplicated whether a replica has acknowledged all writes of that period
     public void onSteppedDown(long masterPeriod, boolean isReplicated) {
-        heldReplies.dropAllOfPeriod(masterPeriod);
+        heldReplies.dropRepliesOfMasterPeriod(masterPeriod);
         if (!config.isStrict() && !isReplicated) {
             journalGate.dropHeldReplies();
         }

@@ -32,12 +32,12 @@ public final class WriteLease {
     static final long RENEWAL_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(5);
 
     /// How long a master outside a cluster waits for its sentinels after a restart. They connect once a second.
-    static final long WAIT_AFTER_RESTART_NS = TimeUnit.SECONDS.toNanos(2);
+    static final long SENTINEL_WAIT_AFTER_RESTART_NS = TimeUnit.SECONDS.toNanos(2);
 
     /// Outside a cluster, nobody tells a master that its sentinels were stopped. It assumes that if they are silent
     /// for two leases plus this time, while its replicas still follow: sentinels that were only unreachable would
     /// have promoted one of them by then.
-    static final long SENTINELS_REMOVED_AFTER_NS = TimeUnit.SECONDS.toNanos(30);
+    static final long SENTINEL_ABSENCE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(30);
 
     private static final long RENEWAL_RETRY_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -48,7 +48,7 @@ public final class WriteLease {
     private static final long DISTANT_PAST_NS = Long.MAX_VALUE / 4;
 
     /// More than can be connected. So many cannot all confirm the lease, and further ones make no difference.
-    private static final int SUCCESSORS_MAX = 1024;
+    private static final int FAILOVER_CANDIDATES_MAX = 1024;
 
     /// Those who renew the lease. No method blocks.
     public interface Grantors {
@@ -74,20 +74,20 @@ public final class WriteLease {
 
     /// Those in the terms, and the replicas that have been connected since the terms arrived.
     @GuardedBy("this")
-    private final Set<String> successorIds = new HashSet<>();
+    private final Set<String> failoverCandidateIds = new HashSet<>();
 
     @GuardedBy("this")
     private long termsReceivedAtNs;
 
     @GuardedBy("this")
-    private long awaitsTermsUntilNs;
+    private long termsDeadlineNs;
 
     @GuardedBy("this")
     private long renewedAtNs;
 
     /// The time up to which all successors have acknowledged this master's messages.
     @GuardedBy("this")
-    private long confirmedAtNs;
+    private long confirmedByAllAtNs;
 
     @GuardedBy("this")
     private long renewalRequestedAtNs;
@@ -97,7 +97,7 @@ public final class WriteLease {
 
     /// For how long this master has tried in vain to renew an expired lease; -1 if it is not trying.
     @GuardedBy("this")
-    private long renewalWaitedNs = -1;
+    private long timeAwaitingRenewalNs = -1;
 
     public WriteLease(ServingState servingState, Supplier<String> shardId, Grantors grantors, MonotonicClock clock) {
         this.servingState = servingState;
@@ -105,7 +105,7 @@ public final class WriteLease {
         this.grantors = grantors;
         this.clock = clock;
         lastTickAtNs = clock.nowNs();
-        awaitsTermsUntilNs = lastTickAtNs;
+        termsDeadlineNs = lastTickAtNs;
         renewalRequestedAtNs = lastTickAtNs - RENEWAL_RETRY_NS;
         renewedAtNs = lastTickAtNs - DISTANT_PAST_NS;
     }
@@ -116,7 +116,7 @@ public final class WriteLease {
 
     /// Whether a write may be acknowledged now. While the lease is valid, this reads the clock once and takes no
     /// lock. Otherwise it asks for a renewal.
-    boolean allowsReply() {
+    boolean mayAcknowledgeWrite() {
         return isValid() || tryRenewNow();
     }
 
@@ -158,23 +158,23 @@ public final class WriteLease {
     public synchronized void applyTerms(LeaseTerms next) {
         terms = next.getDurationMs() == 0 ? null : next;
         termsReceivedAtNs = clock.nowNs();
-        awaitsTermsUntilNs = termsReceivedAtNs;
-        successorIds.clear();
-        successorIds.addAll(next.getSuccessorsList());
+        termsDeadlineNs = termsReceivedAtNs;
+        failoverCandidateIds.clear();
+        failoverCandidateIds.addAll(next.getSuccessorsList());
         recomputeLease();
     }
 
     /// Holds replies for a short time, until the sentinels send their terms. They may have replaced this master
     /// while it was restarted.
-    public synchronized void holdRepliesUntilTerms() {
-        awaitsTermsUntilNs = clock.nowNs() + WAIT_AFTER_RESTART_NS;
+    public synchronized void holdRepliesUntilTermsArrive() {
+        termsDeadlineNs = clock.nowNs() + SENTINEL_WAIT_AFTER_RESTART_NS;
         recomputeLease();
     }
 
     /// Acknowledges writes without a lease, until sentinels send their terms again.
     public synchronized void forgetTerms() {
         terms = null;
-        awaitsTermsUntilNs = clock.nowNs();
+        termsDeadlineNs = clock.nowNs();
         recomputeLease();
     }
 
@@ -209,11 +209,11 @@ public final class WriteLease {
         long passedNs = Math.min(nowNs - lastTickAtNs, TICK_GAP_NS_MAX);
         lastTickAtNs = nowNs;
         recomputeLease();
-        if (areSentinelsRemoved(nowNs)) {
+        if (areSentinelsPresumedGone(nowNs)) {
             forgetTerms();
         }
         if (isNeeded && nowNs - renewedAtNs > durationNs() / 2 && mayRequestRenewal()) {
-            if (confirmedAtNs - renewalRequestedAtNs < 0) { // a successor has not answered the last request
+            if (confirmedByAllAtNs - renewalRequestedAtNs < 0) { // a successor has not answered the last request
                 askSentinelsToRenew();
             }
             askReplicasToRenew();
@@ -224,22 +224,22 @@ public final class WriteLease {
         if (!isMaster()) {
             return false;
         }
-        renewalWaitedNs = renewalWaitedNs < 0 ? 0 : renewalWaitedNs + passedNs;
-        if (renewalWaitedNs >= RENEWAL_WAIT_NS_MAX && !servingState.is(ServingState.LEASE_EXPIRED)) {
-            servingState.restrict(ServingState.LEASE_EXPIRED);
+        timeAwaitingRenewalNs = timeAwaitingRenewalNs < 0 ? 0 : timeAwaitingRenewalNs + passedNs;
+        if (timeAwaitingRenewalNs >= RENEWAL_WAIT_NS_MAX && !servingState.hasRestriction(ServingState.LEASE_EXPIRED)) {
+            servingState.addRestrictions(ServingState.LEASE_EXPIRED);
             LOG.warning("No contact with the sentinels' leader and with a replica: this master accepts no writes,"
                     + " because that replica may be the master now. CONFIG SET cluster-node-timeout 0 allows them,"
                     + " but they may be lost");
         }
-        return renewalWaitedNs < RENEWAL_WAIT_NS_MAX;
+        return timeAwaitingRenewalNs < RENEWAL_WAIT_NS_MAX;
     }
 
     @GuardedBy("this")
-    private boolean areSentinelsRemoved(long nowNs) {
+    private boolean areSentinelsPresumedGone(long nowNs) {
         return terms != null
                 && !servingState.isClusterEnabled()
-                && renewalWaitedNs < 0
-                && nowNs - termsReceivedAtNs > 2 * durationNs() + SENTINELS_REMOVED_AFTER_NS;
+                && timeAwaitingRenewalNs < 0
+                && nowNs - termsReceivedAtNs > 2 * durationNs() + SENTINEL_ABSENCE_TIMEOUT_NS;
     }
 
     private boolean isMaster() {
@@ -268,10 +268,10 @@ public final class WriteLease {
         }
         // The lease is 1 % shorter here, because this machine's clock may be slower than that of the sentinel.
         expiresAtNs = renewedAtNs + durationNs() / 100 * 99;
-        isNeeded = isEnabled && (hasTerms() ? !successorIds.isEmpty() : nowNs - awaitsTermsUntilNs < 0);
+        isNeeded = isEnabled && (hasTerms() ? !failoverCandidateIds.isEmpty() : nowNs - termsDeadlineNs < 0);
         if (isValid() || !isMaster()) {
-            renewalWaitedNs = -1;
-            liftCutOff();
+            timeAwaitingRenewalNs = -1;
+            resumeAcceptingWrites();
         }
     }
 
@@ -289,15 +289,15 @@ public final class WriteLease {
             return;
         }
         var confirmations = grantors.confirmedAtNsByReplica();
-        if (successorIds.size() < SUCCESSORS_MAX) {
-            successorIds.addAll(confirmations.keySet());
+        if (failoverCandidateIds.size() < FAILOVER_CANDIDATES_MAX) {
+            failoverCandidateIds.addAll(confirmations.keySet());
         }
-        confirmedAtNs = nowNs
-                - successorIds.stream()
+        confirmedByAllAtNs = nowNs
+                - failoverCandidateIds.stream()
                         .mapToLong(id -> nowNs - confirmations.getOrDefault(id, nowNs - DISTANT_PAST_NS))
                         .max()
                         .orElse(DISTANT_PAST_NS);
-        renew(confirmedAtNs);
+        renew(confirmedByAllAtNs);
     }
 
     @GuardedBy("this")
@@ -307,8 +307,8 @@ public final class WriteLease {
         }
     }
 
-    private void liftCutOff() {
-        if (servingState.is(ServingState.LEASE_EXPIRED)) {
+    private void resumeAcceptingWrites() {
+        if (servingState.hasRestriction(ServingState.LEASE_EXPIRED)) {
             servingState.liftRestrictions(ServingState.LEASE_EXPIRED);
             if (isMaster()) {
                 LOG.log(Level.INFO, "This master is no longer cut off, and accepts writes again");

@@ -37,7 +37,7 @@ class BackupSendingTest {
 
     /// The test's clock advances by a minute each time it is read.
     @Test
-    void toolGetsHeartbeatsWhileTheFileIsWritten() throws Exception {
+    void backupClientGetsHeartbeatsWhileTheFileIsWritten() throws Exception {
         var minutes = new AtomicLong();
         var replies = new Replies();
         try (var node = new TestNode(directory, Ports.take())) {

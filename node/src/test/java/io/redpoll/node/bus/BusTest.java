@@ -220,7 +220,7 @@ class BusTest {
 
     @Test
     @Needs(TIME)
-    void messagesThatWaitForABusyEventLoopAreCharged() throws Exception {
+    void messagesQueuedForABusyEventLoopCountTowardsMemory() throws Exception {
         int count = 500;
         var subscriber = listener(OTHER, "SUBSCRIBE news", "[$subscribe, $news, :1]");
         var publisher = peer(MASTER);

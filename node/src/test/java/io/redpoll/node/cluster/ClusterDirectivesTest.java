@@ -56,7 +56,7 @@ class ClusterDirectivesTest {
     }
 
     @Test
-    void clusterModeRefusesTheElectionsOfSentinelMonitor() throws IOException {
+    void clusterNodeRefusesElectionsOfStandaloneSentinels() throws IOException {
         try (var node = TestServers.start("--cluster-enabled", "yes")) {
             var channel = PeerChannels.anonymous()
                     .builderFor("127.0.0.1", node.port())

@@ -35,7 +35,7 @@ class ClusterDissolutionTest {
 
     private static WeakReference<PeerChannels> failToDissolve(ClusterMap map) {
         var peers = PeerChannels.anonymous();
-        assertThrows(StatusException.class, () -> ClusterDissolution.run(map, peers));
+        assertThrows(StatusException.class, () -> ClusterDissolution.dissolve(map, peers));
         return new WeakReference<>(peers);
     }
 

@@ -39,7 +39,7 @@ class ClusterLoginTest {
     }
 
     @Test
-    void meetNamesTheDirectiveToChange() throws IOException {
+    void failedMeetNamesTheAuthDirectiveToFix() throws IOException {
         try (var other = start("--requirepass", "A", "--user", "app on >app +ping", "--cluster-secret", "secret");
                 var node = start();
                 var client = new RespClient(node.port())) {
@@ -79,7 +79,7 @@ class ClusterLoginTest {
     }
 
     @Test
-    void changeOfUsersThatLocksTheNodesOutIsRefused() throws IOException {
+    void aclChangeThatLocksOutClusterNodesIsRefused() throws IOException {
         int port = Ports.take(1);
         try (var control = new FakeControl(port);
                 var node = start("--cluster-sentinels", "127.0.0.1:" + port, "--user", "replica on >B +psync");

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 
 class ClusterTextTest {
     @Test
-    void lineWithManyMovingSlotsIsWrittenInShortPieces() {
+    void nodeLineWithManyMigratingSlotsIsWrittenInChunks() {
         var self = NodeEntry.newBuilder().setId("self").build();
         var map = ClusterMap.newBuilder()
                 .addNodes(self)

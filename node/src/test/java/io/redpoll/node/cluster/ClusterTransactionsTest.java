@@ -37,14 +37,14 @@ class ClusterTransactionsTest {
     }
 
     @Test
-    void changesTakeEffectAndReplyInOrder() throws IOException {
+    void clusterChangesInATransactionApplyAndReplyInOrder() throws IOException {
         queue("CLUSTER DELSLOTS 7", "CLUSTER ADDSLOTS 7", "CLUSTER RESET", "CLUSTER KEYSLOT foo", "CLUSTER ADDSLOTS 7");
         assertEquals("[-ERR Slot 7 is already unassigned, +OK, +OK, :12182, +OK]", client.ask("EXEC"));
         assertTrue(client.ask("CLUSTER INFO").contains("cluster_slots_assigned:1\\r"));
     }
 
     @Test
-    void watchedKeyDoesNotBlockAChange() throws IOException {
+    void watchedKeyDoesNotBlockAClusterChange() throws IOException {
         assertEquals("+OK", client.ask("CLUSTER ADDSLOTSRANGE 0 16383"));
         Await.until("it serves its slots", () -> client.ask("WATCH key").equals("+OK"));
 

@@ -76,7 +76,7 @@ class ControlLinkTest {
         try (var executor = Executors.newSingleThreadScheduledExecutor();
                 var link = link(new ServingState(true, SELF), List.of(), executor)) {
             link.start();
-            assertEquals(expected, link.self().getHost());
+            assertEquals(expected, link.ownNode().getHost());
         }
     }
 
@@ -105,7 +105,7 @@ class ControlLinkTest {
             link.start();
 
             var proposed = link.propose(Proposal.getDefaultInstance());
-            var handedOver = link.handOver(HandOverRequest.getDefaultInstance());
+            var handedOver = link.handOverShard(HandOverRequest.getDefaultInstance());
             requested.complete(true);
 
             assertTrue(proposed.join().getAccepted());
@@ -115,7 +115,7 @@ class ControlLinkTest {
 
     /// If the new sentinels got that map, they would elect masters in the former cluster, too.
     @Test
-    void newSentinelsDoNotGetTheMapOfAClusterThatTheNodeHasLeft() throws IOException {
+    void newSentinelsDoNotGetTheFormerClustersMap() throws IOException {
         var node = NodeEntry.newBuilder().setId(OTHER).setHost("127.0.0.1").setPort(1);
         new MapFile(directory)
                 .write(ClusterMap.newBuilder().setVersion(300).addNodes(node).build());
@@ -148,7 +148,7 @@ class ControlLinkTest {
     }
 
     @Test
-    void mapThatListsTheSentinelOfANodeWithoutAnAddressIsApplied() throws IOException {
+    void mapWithAnAddresslessSentinelNodeIsApplied() throws IOException {
         try (var log = new LogWatch();
                 var node = TestServers.startEverywhere("--cluster-enabled", "yes");
                 var client = new RespClient(node.port());
@@ -200,7 +200,7 @@ class ControlLinkTest {
             var replies = Stream.of(1, 3, 2)
                     .map(version -> ProposalReply.newBuilder()
                             .setMap(ClusterMap.newBuilder().setVersion(version)))
-                    .map(reply -> link.applyMapOf(reply.build()))
+                    .map(reply -> link.applyMapFromReply(reply.build()))
                     .toList();
             replied.complete(true);
 
@@ -230,7 +230,7 @@ class ControlLinkTest {
     }
 
     @Test
-    void mapWithMoreShardsThanNodesCanFitIsRefused() {
+    void mapWithTooManyShardsIsRefused() {
         var shard = ShardEntry.newBuilder().setId("a").build();
         int count = (int) (HeapBudget.COMMANDS.bytesMax() / (8 << 10));
         var map = ClusterMap.newBuilder().addAllShards(Collections.nCopies(count, shard));
@@ -250,7 +250,7 @@ class ControlLinkTest {
     }
 
     @Test
-    void moveThatHasEndedIsForgotten() {
+    void emptySlotMarkIsClearedWhenItsMigrationEnds() {
         var state = new ServingState(true, SELF);
         var move = SlotMove.getDefaultInstance();
         var moving = new SlotMap(ClusterMap.newBuilder().addMoves(move).build(), SELF);

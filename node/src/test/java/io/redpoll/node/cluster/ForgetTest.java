@@ -85,7 +85,7 @@ class ForgetTest {
     }
 
     @Test
-    void emptyMasterHandsOverFirst() throws IOException {
+    void masterWithoutSlotsFailsOverBeforeItIsForgotten() throws IOException {
         assertEquals("+OK", forget(ShardEntry.newBuilder()));
         assertEquals(List.of("hand over " + MASTER, "forget " + MASTER), asked);
     }

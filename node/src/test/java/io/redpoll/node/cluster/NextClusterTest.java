@@ -125,7 +125,7 @@ class NextClusterTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
-    void nodeThatHasLeftJoinsAClusterWithALowerVersion(boolean isReset) throws IOException {
+    void removedNodeCanJoinAClusterWithALowerMapVersion(boolean isReset) throws IOException {
         former.forgetNode(true);
         if (isReset) {
             assertEquals("+OK", former.client.ask("CLUSTER RESET"));
@@ -147,7 +147,7 @@ class NextClusterTest {
 
     /// The former cluster's sentinels would take the node out of its new cluster with their next map.
     @Test
-    void sentinelsOfAnotherClusterAreNamedAsTheReason() throws IOException {
+    void meetIsRefusedIfSentinelsBelongToAnotherCluster() throws IOException {
         former.forgetNode(false);
         assertEquals(
                 "-ERR cluster-sentinels names the sentinels of another cluster: change it, and restart this node",
@@ -155,7 +155,7 @@ class NextClusterTest {
     }
 
     @Test
-    void memberIgnoresTheMapOfAnotherClusterAtTheAddressOfItsSentinel() {
+    void nodeIgnoresAnotherClustersMapFromItsSentinelAddress() {
         var own = next.map;
         next.begin(Integer.MAX_VALUE, true, NodeEntry.newBuilder().setId(OTHER));
         next.map = own;

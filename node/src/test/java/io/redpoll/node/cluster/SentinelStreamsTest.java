@@ -83,12 +83,12 @@ class SentinelStreamsTest {
         }
 
         @Override
-        public NodeEntry self() {
+        public NodeEntry ownNode() {
             return NodeEntry.newBuilder().setId(id).build();
         }
 
         @Override
-        public ClusterMap map() {
+        public ClusterMap newestMap() {
             return newest;
         }
 
@@ -127,7 +127,7 @@ class SentinelStreamsTest {
         var next = map.toBuilder().setVersion(map.getVersion() + 1).build();
         map = next;
         sentinels.get(sentinel).send(next);
-        Await.until("the new map", () -> node.map().equals(next));
+        Await.until("the new map", () -> node.newestMap().equals(next));
     }
 
     private List<Integer> calls() {
@@ -172,7 +172,7 @@ class SentinelStreamsTest {
     }
 
     @Test
-    void slowSentinelsGetOneConnectionEachAndTheSpareOneIsClosedLater() {
+    void slowSentinelsGetOneConnectionEachUntilTheSpareCloses() {
         var node = connect(ID, 2);
         for (int i = 0; i < 20; i++) {
             nowNs.addAndGet(3 * SentinelStreams.HEARTBEAT_TIMEOUT_NS);
@@ -244,12 +244,12 @@ class SentinelStreamsTest {
     }
 
     @Test
-    void nodeAppliesChangesAndEndsAStreamAfterAGap() {
+    void nodeAppliesMapChangesAndEndsTheStreamOnAGap() {
         var node = connect(ID, 2);
         var next = map.toBuilder().setVersion(2).removeNodes(1).build();
         var change = MapChanges.between(map, next).orElseThrow();
         sentinels.get(0).send(change);
-        Await.until("the new map", () -> node.map().equals(next));
+        Await.until("the new map", () -> node.newestMap().equals(next));
         sentinels.get(0).send(change.toBuilder().setAfter(7).build());
         Await.until(
                 "the stream ends", () -> !node.asked().equals(addresses.get(0).toString()));

@@ -44,7 +44,7 @@ class SlotMapTest {
         assertEquals(
                 List.of(0),
                 IntStream.range(0, STATES.size())
-                        .filter(slots::isOwnedAndStable)
+                        .filter(slots::isOwnedAndNotFrozen)
                         .boxed()
                         .toList());
     }
@@ -55,7 +55,7 @@ class SlotMapTest {
         assertEquals(STATES, statesOf(slots));
         assertTrue(slots.isFrozen(4));
         assertFalse(slots.isFrozen(5));
-        assertFalse(slots.isOwnedAndStable(0));
+        assertFalse(slots.isOwnedAndNotFrozen(0));
         assertFalse(slots.isServed(0));
     }
 

@@ -12,12 +12,12 @@ import org.junit.jupiter.api.Test;
 
 class TemporaryChannelsTest {
     @Test
-    void furtherCallsWaitForAChannelToClose() throws InterruptedException {
+    void callAboveTheChannelLimitWaitsForAChannelToClose() throws InterruptedException {
         var channels = new TemporaryChannels(PeerChannels.anonymous());
         var node = NodeEntry.newBuilder().setHost("127.0.0.1").setPeerPort(1).build();
         var begun = new AtomicInteger();
         var reply = new CompletableFuture<String>();
-        Runnable caller = () -> channels.call(node, _ -> begun.incrementAndGet() + reply.join());
+        Runnable caller = () -> channels.callNode(node, _ -> begun.incrementAndGet() + reply.join());
 
         var callers = Stream.generate(() -> Thread.startVirtualThread(caller))
                 .limit(TemporaryChannels.OPEN_CHANNELS_MAX + 1)

@@ -141,7 +141,7 @@ class AdmissionTest {
         var state = new ServingState(false, TwoNodes.SELF);
         var client = begin(dispatch(state));
         config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
-        state.restrict(rule.restriction);
+        state.addRestrictions(rule.restriction);
         var replies = way.lines().stream().map(client::ask).toList();
         assertTrue(replies.stream().anyMatch(reply -> reply.contains(rule.code + " ")), replies::toString);
         state.liftRestrictions(rule.restriction);
@@ -155,7 +155,7 @@ class AdmissionTest {
         var state = new ServingState(false, TwoNodes.SELF);
         var client = begin(dispatch(state));
 
-        state.restrict(ServingState.NO_QUORUM);
+        state.addRestrictions(ServingState.NO_QUORUM);
 
         assertTrue(client.ask("EVAL \"return 1\" 0").startsWith("-NOREPLICAS "));
         assertTrue(client.ask("SCRIPT KILL").startsWith("-NOTBUSY "));
@@ -171,7 +171,7 @@ class AdmissionTest {
         client.ask("MULTI");
         assertEquals("+QUEUED", client.ask("SET {k} new"));
         config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
-        state.restrict(rule.restriction);
+        state.addRestrictions(rule.restriction);
         var reply = client.ask("EXEC");
         assertTrue(reply.startsWith("-") && reply.contains(rule.code + " "), reply);
         state.liftRestrictions(rule.restriction);
@@ -242,7 +242,7 @@ class AdmissionTest {
         var blocked = loop.client(dispatch);
         assertEquals("", blocked.ask("BLMOVE from to LEFT LEFT 0"));
         config.maxmemoryBytes(rule == Rule.NO_MEMORY ? 1 : 0);
-        state.restrict(rule.restriction);
+        state.addRestrictions(rule.restriction);
         assertTrue(writer.ask("LPUSH from x").startsWith("-" + rule.code));
         dispatch.keyWaits().resumeAll();
         loop.runTasks();
@@ -259,7 +259,7 @@ class AdmissionTest {
         var state = new ServingState(true, TwoNodes.SELF);
         state.setSlotMap(TwoNodes.map(TwoNodes.SELF));
         var client = begin(dispatch(state));
-        state.restrict(ServingState.LEASE_EXPIRED);
+        state.addRestrictions(ServingState.LEASE_EXPIRED);
         assertEquals("$3\r\nold", client.ask("GET {k}"));
         state.configure(new ClusterDownConfig(ClusterDownConfig.Coverage.NO, false, true));
         assertEquals("-CLUSTERDOWN The cluster is down", client.ask("GET {k}"));

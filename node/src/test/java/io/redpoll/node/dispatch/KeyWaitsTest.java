@@ -215,7 +215,7 @@ class KeyWaitsTest {
         var dispatch = dispatch(state);
         var waiting = loop.client(dispatch);
         assertEquals("", waiting.ask("BLPOP foo 0"));
-        state.restrict(ServingState.PAUSED_FOR_HAND_OVER);
+        state.addRestrictions(ServingState.PAUSED_FOR_HAND_OVER);
         try (var applier = dispatch.appliers().forJournal(keyspace)) {
             var record = Slice.of("*3\r\n$5\r\nRPUSH\r\n$3\r\nfoo\r\n$1\r\nx\r\n");
             applier.applyRecord(0, record.address(), record.length());

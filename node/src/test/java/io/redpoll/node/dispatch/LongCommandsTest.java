@@ -22,14 +22,14 @@ class LongCommandsTest {
         var one = scripts.begin(false);
         var other = scripts.begin(true);
         one.markOverdue();
-        assertFalse(state.is(ServingState.SCRIPT_BUSY), "its keys alone are held");
+        assertFalse(state.hasRestriction(ServingState.SCRIPT_BUSY), "its keys alone are held");
         other.markOverdue();
-        assertTrue(state.is(ServingState.SCRIPT_BUSY));
+        assertTrue(state.hasRestriction(ServingState.SCRIPT_BUSY));
         other.end();
-        assertFalse(state.is(ServingState.SCRIPT_BUSY));
-        assertTrue(state.is(ServingState.LONG_COMMAND));
+        assertFalse(state.hasRestriction(ServingState.SCRIPT_BUSY));
+        assertTrue(state.hasRestriction(ServingState.SLOW_COMMAND_RUNNING));
         one.end();
-        assertFalse(state.is(ServingState.LONG_COMMAND));
+        assertFalse(state.hasRestriction(ServingState.SLOW_COMMAND_RUNNING));
     }
 
     /// The script's timeout may fire while the script is ending.
@@ -38,7 +38,7 @@ class LongCommandsTest {
         var script = scripts.begin(true);
         script.end();
         script.markOverdue();
-        assertFalse(state.is(ServingState.SCRIPT_BUSY));
+        assertFalse(state.hasRestriction(ServingState.SCRIPT_BUSY));
         assertFalse(scripts.isAnyRunning());
     }
 

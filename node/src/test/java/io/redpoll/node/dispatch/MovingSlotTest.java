@@ -269,7 +269,7 @@ class MovingSlotTest {
         var script = "EVAL \"redis.call('SET',KEYS[1],1) for i = 1, 2 do pcall(redis.call,'SET',ARGV[1],'late') end"
                 + " return redis.call('SET',ARGV[1],'late')\" 1 other ";
         assertEquals("+OK", client.ask(script + "other"));
-        state.restrict(ServingState.SLOTS_FROZEN);
+        state.addRestrictions(ServingState.SLOTS_FROZEN);
         state.setFrozenSlots(
                 List.of(SlotRange.newBuilder().setFirst(SLOT).setLast(SLOT).build()));
         assertTrue(client.ask(script + "{k}1").startsWith("-ERR Script has written and now needs an undeclared key"));

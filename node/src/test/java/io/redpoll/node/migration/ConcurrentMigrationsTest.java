@@ -147,7 +147,7 @@ class ConcurrentMigrationsTest {
     }
 
     @Test
-    void importDoesNotTakeBackSlotsThatHaveMovedOn() throws IOException {
+    void importDoesNotReclaimSlotsThatMigratedAgain() throws IOException {
         client.ask("CLUSTER MIGRATION IMPORT 100 109");
         use(map(range(0, 104), range(105, 199), range(200, 299)));
         use(map(range(0, 99), range(105, 199), range(100, 104)));

@@ -225,7 +225,7 @@ class FormerSlotsTest {
     /// `redis-cli --cluster del-node` and `cluster-cli remove` both remove a node from the cluster before they reset
     /// it.
     @Test
-    void removedMasterDeletesItsOldCopiesAndIsReset() throws IOException {
+    void removedMasterDeletesItsStaleKeysAndIsReset() throws IOException {
         use(map(
                 2,
                 shard(OWN_SHARD, self).addMovedAway(range(0, 16_383)),
@@ -236,7 +236,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void removedMasterDeletesItsOldCopiesInTheBackground() {
+    void removedMasterDeletesItsStaleKeysInTheBackground() {
         use(map(
                 2,
                 shard(OWN_SHARD, self).addMovedAway(range(0, 16_383)),
@@ -247,7 +247,7 @@ class FormerSlotsTest {
 
     /// Operators move slots away to free memory on a full master, so the deletion must work when memory is full.
     @Test
-    void fullMasterDeletesItsOldCopies() throws IOException {
+    void masterDeletesItsStaleKeysEvenIfMemoryIsFull() throws IOException {
         client.ask("CONFIG SET maxmemory 1");
         use(map(2, without(SLOT), shard(OTHER_SHARD, OTHER).addSlots(range(SLOT, SLOT))));
         Await.until("the old copies are deleted", Duration.ofMinutes(1), () -> keys().equals("0"));
@@ -266,7 +266,7 @@ class FormerSlotsTest {
     }
 
     @Test
-    void resetNamesTheReasonWhyOldCopiesCannotBeDeleted() throws IOException {
+    void resetErrorExplainsWhyStaleKeysCannotBeDeleted() throws IOException {
         use(map(
                 2,
                 shard(OWN_SHARD, self).addMovedAway(range(0, 16_383)).addReplicas(REPLICA),
@@ -275,13 +275,13 @@ class FormerSlotsTest {
     }
 
     @Test
-    void noSlotReturnsWhileTheReplicaIsDisconnected() throws IOException {
+    void noSlotMigratesBackWhileTheReplicaIsDisconnected() throws IOException {
         use(map(2, without(SLOT).addReplicas(REPLICA), shard(OTHER_SHARD, OTHER).addSlots(range(SLOT, SLOT))));
         assertEquals("-ERR " + NO_REPLICA, client.ask("CLUSTER SETSLOT " + SLOT + " IMPORTING " + OTHER));
     }
 
     @Test
-    void noSlotArrivesWhileTheReplicaIsDisconnected() throws Exception {
+    void noSlotIsImportedWhileTheReplicaIsDisconnected() throws Exception {
         var map = map(
                         2,
                         without(SLOT).clearMovedAway().addReplicas(REPLICA),

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 class FunctionCopyTest {
     @Test
-    void targetCannotKeepTheCallAfterItsAnswer() throws Exception {
+    void targetCannotHoldTheRpcOpenAfterItsReply() throws Exception {
         var slab = new Slab(1L << 30);
         var keyspace = new Keyspace(new KeyspaceConfig(), slab, Clock.SYSTEM);
         var journal = new Journal(JournalConfig.defaults(Path.of(".")));

@@ -87,7 +87,7 @@ class LargeValuesTest {
     @ParameterizedTest
     @EnumSource
     @Rotates
-    void valueIsCopiedOnceAndClientsChangeItMeanwhile(Value value) throws IOException {
+    void valueIsCopiedOnceAlthoughClientsChangeIt(Value value) throws IOException {
         begin(value.element);
 
         boolean isAtSource = write("PEXPIREAT K " + LATER);
@@ -101,7 +101,7 @@ class LargeValuesTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"LPOP", "RPOP"})
-    void listIsCopiedOnceIfAPopReachesIntoItsOtherPart(String pop) throws IOException {
+    void listIsCopiedOnceIfAPopRemovesMostOfItMidMigration(String pop) throws IOException {
         begin(Value.LIST.element);
 
         write(pop + " K " + (ELEMENTS - 100));
@@ -115,7 +115,7 @@ class LargeValuesTest {
     @ParameterizedTest
     @EnumSource
     @Rotates
-    void valueIsCopiedAgainAfterACommandThatTheTargetCannotRepeat(Value value) throws IOException {
+    void valueIsCopiedAgainIfTheTargetCannotReplayAWrite(Value value) throws IOException {
         begin(value.element);
 
         write(value.breakingWrite);

@@ -340,7 +340,7 @@ class MigrateCommandsTest {
                         here.ask("MIGRATE 127.0.0." + i + " " + target.port()
                                 + " key 0 10000 COPY REPLACE AUTH secret"));
             }
-            long connections = (HeapBudget.MIGRATIONS.usedBytes() - before) / MigrationTarget.HEAP_BYTES;
+            long connections = (HeapBudget.MIGRATIONS.usedBytes() - before) / MigrationTarget.HEAP_BYTES_PER_CONNECTION;
             assertTrue(connections > 0 && connections <= 64, connections + " connections");
         }
     }
@@ -378,7 +378,7 @@ class MigrateCommandsTest {
 
     /// If the other server is this node, or has sent the key here, the copy is the only one.
     @Test
-    void failedMigrationWithReplaceLeavesTheCopy() throws IOException {
+    void failedMigrateWithReplaceKeepsTheKeyOnTheTarget() throws IOException {
         here.ask("SET k old");
         try (var writer = new RespClient(node.port());
                 var relay = new Relay(other.port(), () -> {

@@ -138,7 +138,7 @@ class MigrateInClusterTest {
     }
 
     @Test
-    void scriptThatWaitedForAllLocksFollowsItsKey() throws IOException {
+    void scriptThatWaitedForAllLocksIsRedirectedToItsMovedKey() throws IOException {
         try (var slow = new RespClient(cluster.source.port())) {
             cluster.atSource.ask("CONFIG SET busy-reply-threshold 600000");
             var quick = "EVAL \"while ARGV[1] == 'long' do end return 1\" 1 {b} ";

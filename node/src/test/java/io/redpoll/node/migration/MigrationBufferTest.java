@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class MigrationBufferTest {
     @Test
-    void onlySmallValuesAreCopiedAtTheCeiling() {
+    void onlySmallValuesAreBufferedAtTheMemoryCeiling() {
         var key = Slice.of("key");
         var small = Slice.of("x".repeat(300_000));
         var large = Slice.of("x".repeat(5_000_000));

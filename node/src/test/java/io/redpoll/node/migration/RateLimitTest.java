@@ -31,7 +31,7 @@ class RateLimitTest {
     private final TestClock clock = new TestClock();
 
     @Test
-    void limitsBytesPerSecond() throws Exception {
+    void throughputIsLimitedInBytesPerSecond() throws Exception {
         var limit = new RateLimit(2 * MEGABYTE, clock);
         for (int i = 0; i <= 20; i++) {
             limit.acquire(MEGABYTE, () -> false);
@@ -40,7 +40,7 @@ class RateLimitTest {
     }
 
     @Test
-    void doesNotBurstAfterAPause() throws Exception {
+    void pauseIsNotFollowedByABurst() throws Exception {
         var limit = new RateLimit(MEGABYTE, clock);
         limit.acquire(MEGABYTE, () -> false);
         clock.nowNs += TimeUnit.SECONDS.toNanos(100);
@@ -50,7 +50,7 @@ class RateLimitTest {
     }
 
     @Test
-    void doesNotWaitWithoutALimitOrWhenCancelled() throws Exception {
+    void senderDoesNotWaitIfUnlimitedOrCancelled() throws Exception {
         var none = new RateLimit(RateLimit.UNLIMITED, clock);
         var limit = new RateLimit(1, clock);
         for (int i = 0; i < 10; i++) {

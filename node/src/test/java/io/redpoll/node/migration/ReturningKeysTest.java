@@ -35,13 +35,13 @@ class ReturningKeysTest {
     }
 
     @Test
-    void keyReturnsWhileItsSlotMoves() throws IOException {
+    void keyCanMigrateBackWhileItsSlotIsMigrating() throws IOException {
         assertEquals("+OK", cluster.atTarget.ask(migrateTo(cluster.source)));
         assertEquals("$v", cluster.atSource.ask("GET k"));
     }
 
     @Test
-    void keyReturnsAfterTheMoveWasCancelled() throws IOException {
+    void keyCanMigrateBackAfterTheSlotMigrationIsCancelled() throws IOException {
         cluster.endMoves();
         assertEquals("+OK", cluster.atTarget.ask(migrateTo(cluster.source)));
         assertEquals("$v", cluster.atSource.ask("GET k"));
@@ -52,7 +52,7 @@ class ReturningKeysTest {
 
     /// The sentinels may commit the change of owner at any moment, and the key would then be deleted as an old copy.
     @Test
-    void noKeyReturnsOnceTheOwnerHasOfferedTheSlot() throws IOException {
+    void keyCannotMigrateBackOnceTheSlotHandoverIsProposed() throws IOException {
         cluster.atSource.ask("CLUSTER SETSLOT " + SLOT + " NODE " + cluster.targetId);
         var reply = cluster.atTarget.ask(migrateTo(cluster.source));
         assertTrue(reply.contains("ASK " + SLOT), reply);

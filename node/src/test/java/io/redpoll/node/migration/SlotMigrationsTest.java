@@ -81,7 +81,7 @@ class SlotMigrationsTest {
 
     /// Clients cannot reach keys that an unfinished migration left at the target, but the target has their only copy.
     @Test
-    void keysThatHaveMovedBeforeAreNotDeleted() throws IOException {
+    void keysLeftAtTheTargetByAnEarlierMigrationAreKept() throws IOException {
         cluster.atSource.ask("MSET {k}1 one {k}2 two");
         cluster.beginToMove(SLOT);
         assertEquals("+OK", cluster.atSource.ask("MIGRATE 127.0.0.1 " + cluster.target.port() + " {k}1 0 10000"));
@@ -188,7 +188,7 @@ class SlotMigrationsTest {
     }
 
     @Test
-    void cancelledSlotsStayAlthoughTheSentinelsComeBack() throws IOException {
+    void cancelledMigrationDoesNotCommitWhenSentinelsReturn() throws IOException {
         cluster.holdProposals(proposal -> proposal.getTransfer().getStep() != Step.BEGIN);
         migrate("");
         cluster.awaitHeldProposal();
@@ -277,7 +277,7 @@ class SlotMigrationsTest {
     }
 
     @Test
-    void cancellationDoesNotAskToTryAgain() throws IOException {
+    void cancellationIsNotRefusedByTheBackgroundWorkLimit() throws IOException {
         cluster.holdProposals(proposal -> proposal.getTransfer().getStep() == Step.COMMIT);
         migrate("");
         cluster.awaitHeldProposal();

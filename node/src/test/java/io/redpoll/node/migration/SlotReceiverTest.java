@@ -104,7 +104,7 @@ class SlotReceiverTest {
     /// The source has failed, and its successor sends the slot again while the target still has commands of the first
     /// attempt to run.
     @Test
-    void commandsOfAnInterruptedTransferDoNotChangeTheNextCopy() throws Exception {
+    void commandsOfAnInterruptedTransferDoNotAffectItsRetry() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var channel = channelToTarget(cluster);
             assertEquals("+OK", cluster.atTarget.ask("CLIENT PAUSE 600000 WRITE"));
@@ -122,7 +122,7 @@ class SlotReceiverTest {
 
     /// If the target crashed after such a confirmation, no node would have the keys.
     @Test
-    void targetWithoutReplicasDoesNotConfirmKeysThatAreNotInItsFile(@TempDir Path directory) throws Exception {
+    void targetWithoutReplicasConfirmsOnlyKeysInItsAof(@TempDir Path directory) throws Exception {
         var disk = new StallingDisk();
         try (var cluster = new TwoMasterCluster(directives -> disk.node(directory, directives));
                 disk) {
@@ -206,7 +206,7 @@ class SlotReceiverTest {
 
     /// The target waits for a newer map before it redirects this command.
     @Test
-    void heldBackCommandIsTriedAgain() throws Exception {
+    void delayedCommandIsRetried() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var channel = channelToTarget(cluster);
             var answers = new LinkedBlockingQueue<SlotsReceived>();
@@ -349,7 +349,7 @@ class SlotReceiverTest {
     }
 
     @Test
-    void shortCommandThatNeedsMoreMemoryThanTheTargetHasIsRefused() throws Exception {
+    void shortCommandThatExceedsTheTargetsMemoryIsRefused() throws Exception {
         try (var cluster = new TwoMasterCluster()) {
             var channel = channelToTarget(cluster);
             var answers = new LinkedBlockingQueue<SlotsReceived>();

@@ -64,7 +64,7 @@ class WritesDuringMigrationTest {
     }
 
     @Test
-    void writeToALargeValueTravelsAsACommand() throws IOException {
+    void writeToALargeValueIsForwardedAsACommand() throws IOException {
         assertEquals(":1000001", cluster.atSource.ask("APPEND {b}copied y"));
 
         endScript("{c}");
@@ -89,7 +89,7 @@ class WritesDuringMigrationTest {
     }
 
     @Test
-    void targetHasAWriteThatWasInProgressWhenTheSlotsWereFrozen() throws IOException {
+    void writeInProgressWhenSlotsFreezeReachesTheTarget() throws IOException {
         var writer = startScript("{b}");
         endScript("{c}");
         Await.until(

@@ -172,7 +172,7 @@ class RewriterTest {
 
     @Test
     void reloadIsRefusedDuringTheFirstLoad() throws Exception {
-        dispatch.state().restrict(ServingState.LOADING);
+        dispatch.state().addRestrictions(ServingState.LOADING);
         try (var recovery = recovery()) {
             assertThrows(IOException.class, () -> reload(recovery, new SnapshotStarter(keyspace, journal.file())));
 

@@ -80,12 +80,12 @@ class SaverTest {
         disk.failFiles("rdb");
         elapsedNs += TimeUnit.SECONDS.toNanos(61);
         saveIfDue();
-        assertTrue(state.is(ServingState.SAVE_FAILED));
+        assertTrue(state.hasRestriction(ServingState.SAVE_FAILED));
         disk.failFiles("");
         nowMs -= TimeUnit.HOURS.toMillis(1);
         elapsedNs += TimeUnit.SECONDS.toNanos(6);
         saveIfDue();
-        assertFalse(state.is(ServingState.SAVE_FAILED));
+        assertFalse(state.hasRestriction(ServingState.SAVE_FAILED));
     }
 
     private void write() {

@@ -62,7 +62,7 @@ class ClientDisconnectionTest {
     }
 
     @Test
-    void masterDisconnectsClientsWhenItStepsDownAndAgainWhenItFollows() {
+    void masterDisconnectsClientsOnStepDownAndOnBecomingAReplica() {
         assertTrue(master.promise(2, SENTINEL).getGranted());
         assertTrue(master.client.isClosedByNode());
         try (var reconnected = new TestClient(master.port)) {
@@ -74,7 +74,7 @@ class ClientDisconnectionTest {
     }
 
     @Test
-    void masterThatMissedTheElectionDisconnectsClientsWhenItIsToldToFollow() {
+    void masterThatMissedAnElectionDisconnectsClientsOnDemotion() {
         promoteReplica();
         assertTrue(master.follow(2, replica).getFollowing());
         assertTrue(master.client.isClosedByNode());

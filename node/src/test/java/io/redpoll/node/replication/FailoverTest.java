@@ -95,7 +95,7 @@ class FailoverTest {
     }
 
     @Test
-    void redirectedReplicaStillFollowsWhenTheNewMasterBecomesAReplica() {
+    void reassignedReplicaKeepsReplicatingIfItsNewMasterIsDemoted() {
         var a = start("a");
         var b = start("b");
         var c = start("c");
@@ -137,7 +137,7 @@ class FailoverTest {
             a.call("SET key 1");
             assertEquals("OK", a.call("FAILOVER"));
             assertEquals("ERR FAILOVER already in progress.", a.call("FAILOVER"));
-            var shortPause = PauseRequest.newBuilder().setEpoch(a.member.masterEpoch());
+            var shortPause = PauseRequest.newBuilder().setEpoch(a.member.lastEpochAsMaster());
             assertEquals(
                     "a FAILOVER is in progress",
                     a.shard.pause(shortPause.build()).getReason());
@@ -205,7 +205,7 @@ class FailoverTest {
     }
 
     @Test
-    void masterStaysIfTheReplicaCannotBeReached() {
+    void masterKeepsItsRoleIfTheReplicaIsUnreachable() {
         var a = start("a");
         try (var _ = new FakeReplica(a, Ports.take())) {
             assertEquals("OK", a.call("FAILOVER"));
@@ -215,7 +215,7 @@ class FailoverTest {
     }
 
     @Test
-    void failoverToASilentReplicaRefusesReplicaofAndEndsWithAbort() throws Exception {
+    void stalledFailoverRefusesReplicaofUntilItIsAborted() throws Exception {
         var pending = new CompletableFuture<StreamObserver<StatusReply>>();
         var silent = new ShardGrpc.ShardImplBase() {
             @Override

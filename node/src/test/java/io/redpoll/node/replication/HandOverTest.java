@@ -94,7 +94,7 @@ class HandOverTest {
     }
 
     @Test
-    void promotedNodeAnswersCommandsThatCameAfterTheMapNamedIt() {
+    void promotedNodeAnswersCommandsReceivedAfterTheNewMap() {
         var pair = cluster();
         pair.promise(2);
         pair.next.take(pair.after());
@@ -109,7 +109,7 @@ class HandOverTest {
 
     /// The new master must not redirect back a client that the old master has redirected to it.
     @Test
-    void promotedNodeAnswersCommandsThatCameBeforeItsMap() {
+    void promotedNodeAnswersCommandsReceivedBeforeTheNewMap() {
         var pair = cluster();
         pair.promise(2);
         pair.old.take(pair.after());

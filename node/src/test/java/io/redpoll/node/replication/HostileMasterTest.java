@@ -89,7 +89,7 @@ class HostileMasterTest {
 
     @ParameterizedTest
     @MethodSource("badRecords")
-    void badRecordDoesNotEnterTheFile(ByteString record) throws Exception {
+    void invalidRecordIsNotWrittenToTheAof(ByteString record) throws Exception {
         try (var master = new FakeMaster();
                 var node = start();
                 var client = new RespClient(node.port())) {
@@ -120,7 +120,7 @@ class HostileMasterTest {
 
     @ParameterizedTest
     @MethodSource("badSnapshots")
-    void invalidSnapshotAfterDeletionRestoresTheData(String commands) throws Exception {
+    void replicaRestoresItsDeletedDataAfterAnInvalidSnapshot(String commands) throws Exception {
         try (var master = new FakeMaster();
                 var node = start();
                 var client = new RespClient(node.port())) {
@@ -195,7 +195,7 @@ class HostileMasterTest {
     }
 
     @Test
-    void dataThatDoesNotFitEndsOnlyTheLink() throws Exception {
+    void dataThatExceedsMemoryOnlyClosesTheMasterLink() throws Exception {
         var huge = command("SETRANGE", "huge", "400000000", "x");
         try (var master = new FakeMaster();
                 var redis = new FakeRedis();
@@ -260,7 +260,7 @@ class HostileMasterTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("streamsThatNeedLittleMemoryInRedis")
-    void commandsOfRedisThatDoNotFitEndOnlyTheLink(String commands) throws Exception {
+    void redisCommandsThatExceedMemoryOnlyCloseTheMasterLink(String commands) throws Exception {
         try (var redis = new FakeRedis();
                 var node = NodeProcess.limitedTo(512, directory, "--replicaof", "127.0.0.1 " + redis.port())) {
             try {
@@ -300,7 +300,7 @@ class HostileMasterTest {
 
     @ParameterizedTest(name = "{index}")
     @MethodSource("recordsThatTheNextStartCouldNotLoad")
-    void recordStaysOutOfTheFileUnderAMemoryLimit(String commands) throws Exception {
+    void invalidRecordIsNotWrittenToTheAofUnderAMemoryLimit(String commands) throws Exception {
         try (var master = new FakeMaster();
                 var node = NodeProcess.limitedTo(256, directory, "--appendonly", "yes");
                 var client = new RespClient(node.port)) {

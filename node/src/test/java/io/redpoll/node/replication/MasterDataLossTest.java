@@ -62,7 +62,7 @@ class MasterDataLossTest {
 
     @ParameterizedTest
     @EnumSource(Restart.class)
-    void replicaSavesItsDataAndFollows(Restart restart) throws IOException {
+    void replicaSavesItsDataBeforeItResyncs(Restart restart) throws IOException {
         try (var log = new LogWatch()) {
             var replica = startReplica();
             replica.awaitSync(loseData(replica, restart));
@@ -82,7 +82,7 @@ class MasterDataLossTest {
         var replica = startReplica("--replica-on-master-data-loss", "refuse");
         var master = loseData(replica, Restart.EMPTY);
         TestNode.await("MASTERDOWN", () -> replica.call("GET price").startsWith("MASTERDOWN"));
-        replica.member.applyServingLimits();
+        replica.member.updateServingRestrictions();
         assertTrue(replica.call("GET price").startsWith("MASTERDOWN"));
         assertEquals(2, replica.keyspace.keyCount(0));
         assertEquals(List.of(), savedFiles());
@@ -90,7 +90,7 @@ class MasterDataLossTest {
         replica.replicaOf(master);
         nodes.stop(master);
         TestNode.await("the link to break", () -> !replica.status().getLinkUp());
-        replica.member.applyServingLimits();
+        replica.member.updateServingRestrictions();
         assertEquals("20", replica.call("GET price"), "an ordinary loss of the link does not stop reads");
     }
 

@@ -53,7 +53,7 @@ class MissingWriteTest {
     }
 
     @Test
-    void replicaThatCouldNotApplyAWriteFullySyncsWithItsNextMaster() throws Exception {
+    void replicaThatMissedAWriteFullySyncsWithItsNextMaster() throws Exception {
         try (var first = new FakeMaster();
                 var second = new FakeMaster()) {
             var a = nodes.start("a", portA);

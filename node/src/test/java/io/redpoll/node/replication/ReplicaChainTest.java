@@ -85,7 +85,7 @@ class ReplicaChainTest {
 
     @Test
     @Rotates
-    void wholeChainSeesALostMasterAndResumesWhenItReturns() {
+    void allChainedReplicasNoticeALostMasterAndResumeLater() {
         nodes.stop(top);
         awaitLink(middle, false);
         awaitLink(bottom, false);
@@ -136,7 +136,7 @@ class ReplicaChainTest {
     }
 
     @Test
-    void electableReplicasOfAMonitoredReplicaFollowItsMaster() {
+    void electableSubReplicasAreReassignedToTheMaster() {
         middle.hasSentinels = true;
         var electable = nodes.start("electable", Ports.take(), "--replicaof", "127.0.0.1 " + middlePort);
         var backup = nodes.start(

@@ -206,7 +206,7 @@ class ReplicaLimitsTest {
     /// waiting.
     @Test
     @Rotates
-    void laterShutdownWithNosaveEndsTheWaitForTheFinalSnapshot(@TempDir Path directory) throws Exception {
+    void shutdownNosaveEndsAnEarlierWaitForTheFinalSnapshot(@TempDir Path directory) throws Exception {
         try (var node = new NodeProcess(directory, "--rdbcompression", "no");
                 var replica = new RespClient(node.port);
                 var first = new RespClient(node.port);
@@ -258,7 +258,7 @@ class ReplicaLimitsTest {
     }
 
     @Test
-    void valuesThatTheFilesCannotHoldAreRefused() throws IOException {
+    void hostsAndEpochsThatCannotBePersistedAreRefused() throws IOException {
         try (var node = TestServers.start();
                 var peer = new TestPeer(node.port());
                 var client = new RespClient(node.port())) {

@@ -49,7 +49,7 @@ class ReplicaLoginTest {
     }
 
     @Test
-    void replicationUserIsEnoughUntilItLosesPsync() throws IOException {
+    void replicationUserWorksUntilItLosesPsyncPermission() throws IOException {
         try (var master = TestServers.start("--requirepass", "A", "--user", REPLICATION_USER);
                 var replica = replicaOf(master, "--masteruser", "replica", "--masterauth", "wrong");
                 var atMaster = new RespClient(master.port());
@@ -84,7 +84,7 @@ class ReplicaLoginTest {
     }
 
     @Test
-    void masterWithoutUpgradeIsFollowedWithPsync() throws IOException {
+    void replicaFallsBackToPsyncIfTheMasterLacksUpgrade() throws IOException {
         try (var master = TestServers.start("--rename-command", "UPGRADE", "", "--repl-diskless-sync-delay", "0");
                 var replica = replicaOf(master);
                 var atMaster = new RespClient(master.port());

@@ -129,7 +129,7 @@ class ReplicationTest {
     }
 
     @Test
-    void masterRestartedFromItsFileResumesItsReplicas() {
+    void replicasResumeAfterTheMasterRestartsFromItsFile() {
         var a = nodes.start("a", portA, AOF);
         var b = nodes.start("b", portB);
         b.replicaOf(a);
@@ -401,10 +401,10 @@ class ReplicationTest {
         var a = nodes.start("a", portA);
         nodes.start("b", portB).replicaOf(a);
         var replica = a.member.replicas().grpcReplicas().getFirst();
-        long afterSyncNs = replica.heardAtNs() + TimeUnit.MILLISECONDS.toNanos(900);
+        long afterSyncNs = replica.lastHeardAtNs() + TimeUnit.MILLISECONDS.toNanos(900);
         Await.until("a later acknowledgement", Duration.ofSeconds(10), () -> {
             replica.publish(Publication.getDefaultInstance());
-            return replica.heardAtNs() - afterSyncNs > 0;
+            return replica.lastHeardAtNs() - afterSyncNs > 0;
         });
     }
 
@@ -436,9 +436,9 @@ class ReplicationTest {
                 mayContinue.join();
             });
             isBlocked.join();
-            long heardAtNs = b.masterLink().heardAtNs();
+            long heardAtNs = b.masterLink().lastHeardAtNs();
             assertEquals(Role.MASTER, heartbeats.next().getRole());
-            TestNode.await("a heartbeat of the master", () -> b.masterLink().heardAtNs() != heardAtNs);
+            TestNode.await("a heartbeat of the master", () -> b.masterLink().lastHeardAtNs() != heardAtNs);
             assertTrue(b.status().getLinkUp());
         } finally {
             mayContinue.complete(true);

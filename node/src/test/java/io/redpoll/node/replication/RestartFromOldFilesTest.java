@@ -30,7 +30,7 @@ class RestartFromOldFilesTest {
     private final int portB = Ports.take();
 
     @Test
-    void masterThatLostItsDataDoesNotWipeItsReplicaIfSentinelsWatch() {
+    void monitoredMasterThatLostItsDataDoesNotWipeItsReplica() {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.hasSentinels = true;
@@ -98,7 +98,7 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void positionOfAnRdbFileCountsOnlyInItsShard() throws IOException {
+    void rdbPositionIsValidOnlyInItsOwnShard() throws IOException {
         var a = nodes.start("a", portA);
         var b = nodes.start("b", portB);
         b.replicaOf(a);
@@ -135,10 +135,10 @@ class RestartFromOldFilesTest {
     }
 
     @Test
-    void nodeReportsItsWritesDuringItsFinalSnapshot() {
+    void nodeReportsItsJournalPositionDuringItsFinalSnapshot() {
         var a = nodes.start("a", portA);
         a.call("SET k 1");
-        a.member.data().state().restrict(ServingState.SHUTTING_DOWN);
+        a.member.data().servingState().addRestrictions(ServingState.SHUTTING_DOWN);
 
         var promise = a.promise(2, "S");
 
@@ -302,7 +302,7 @@ class RestartFromOldFilesTest {
 
     /// The master's machine lost power, and the last second of writes was not on its disk.
     @Test
-    void replicaKeepsItsDataIfAMasterThatAcknowledgesFromMemoryRestarts() throws IOException {
+    void replicaKeepsItsDataIfTheMasterLosesUnsyncedWrites() throws IOException {
         String[] words = {"--appendonly", "yes", "--replication-mode", "strict", "--strict-durability", "memory"};
         var a = nodes.start("a", portA, words);
         var b = nodes.start("b", portB, words);
@@ -329,6 +329,6 @@ class RestartFromOldFilesTest {
     private static void awaitStrict(TestNode master) {
         TestNode.await(
                 "enough replicas",
-                () -> master.member.servingChecks().strictState().equals("ok"));
+                () -> master.member.servingChecks().strictModeStatus().equals("ok"));
     }
 }

@@ -63,7 +63,7 @@ class RewrittenRoleTest {
     }
 
     @Test
-    void roleChangesInATransactionRunInOrderAndWakeNoLaterCommand() throws Exception {
+    void roleChangesInATransactionDoNotUnblockALaterCommand() throws Exception {
         int pairs = 20;
         try (var node = TestServers.start();
                 var client = new RespClient(node.port());

@@ -75,7 +75,7 @@ class StreamTimingTest {
     }
 
     @Test
-    void clientThatHasClosedItsOutputGetsTheReplyToItsWrite() throws IOException {
+    void halfClosedClientGetsTheReplyToItsWrite() throws IOException {
         try (var socket = new Socket(InetAddress.getLoopbackAddress(), master.port)) {
             socket.getOutputStream().write("DEL key\r\n".getBytes(StandardCharsets.US_ASCII));
             assertEquals(":0\r\n", new String(socket.getInputStream().readNBytes(4), StandardCharsets.US_ASCII));
@@ -99,7 +99,7 @@ class StreamTimingTest {
     /// The replica's window is smaller than the snapshot, so the snapshot cannot end without the event loop.
     @Test
     @Rotates
-    void commandThatWaitsForASnapshotEndsAFullResynchronization() {
+    void commandWaitingForASnapshotAbortsAFullSync() {
         for (int i = 0; i < 4; i++) {
             master.call("SETRANGE key" + i + " 4000000 x");
         }
@@ -135,7 +135,7 @@ class StreamTimingTest {
 
             betweenTurns(() -> {
                 long blockedAtNs = System.nanoTime();
-                Await.until("the standby connection counts", () -> feed.heardAtNs() - blockedAtNs > 0);
+                Await.until("the standby connection counts", () -> feed.lastHeardAtNs() - blockedAtNs > 0);
             });
         }
     }

@@ -53,7 +53,7 @@ class StrictModeTest {
         replica = new FakeReplica(master);
         Await.until(
                 "the master counts its replica",
-                () -> master.member.servingChecks().strictState().equals("ok"));
+                () -> master.member.servingChecks().strictModeStatus().equals("ok"));
     }
 
     @AfterEach
@@ -89,7 +89,7 @@ class StrictModeTest {
     }
 
     @Test
-    void writeAfterAnOffloadedCommandWithoutDataWaitsForTheReplica() {
+    void writeAfterAnOffloadedKeylessCommandWaitsForTheReplica() {
         try (var client = new TestClient(master.port);
                 var later = new TestClient(master.port)) {
             assertEquals("OK", later.call("CLIENT STRICT off"));
@@ -201,7 +201,7 @@ class StrictModeTest {
     }
 
     @Test
-    void leavingReplicaIsNotCountedEvenIfAnOlderRequestArrivesLate() {
+    void leavingReplicaIsNotCountedDespiteAStaleRequest() {
         assertSentinelsAreRemembered();
         agree(2, 1, "another replica");
         assertTrue(agree(1, 1, replica.nodeId(), "another replica").getNeedsNewVersion());
@@ -211,7 +211,7 @@ class StrictModeTest {
             replica.awaitWrite("value");
             replica.confirmUntil(
                     "both nodes have the write on disk",
-                    () -> master.member.replicas().hasAnyNodeReceived(master.journal.end())
+                    () -> master.member.replicas().hasAnyGrpcReplicaReceived(master.journal.end())
                             && master.journal.file().durable() == master.journal.end());
             assertNoReply(writer);
             agree(3, 1, replica.nodeId());
@@ -220,7 +220,7 @@ class StrictModeTest {
     }
 
     @Test
-    void replicaIsReportedOnceItHasAllEarlierWritesOnDisk() {
+    void replicaCountsAsInSyncOnceAllEarlierWritesAreOnItsDisk() {
         assertEquals("OK", master.call("CLIENT STRICT off"));
         assertEquals("OK", master.call("SET key value"));
         replica.awaitWrite("value");
@@ -228,7 +228,7 @@ class StrictModeTest {
         replica.confirmReceived();
         Await.until(
                 "the replica has it in memory",
-                () -> master.member.replicas().hasAnyNodeReceived(master.journal.end()));
+                () -> master.member.replicas().hasAnyGrpcReplicaReceived(master.journal.end()));
         assertEquals(List.of(master.status().getNodeId()), agree(1, 1).getHoldersList());
         replica.confirmUntil(
                 "it is a holder", () -> agree(1, 1).getHoldersList().contains(replica.nodeId()));
@@ -236,7 +236,7 @@ class StrictModeTest {
 
     /// The sentinels may still commit the report, and then elect a replica that lacks the next writes.
     @Test
-    void masterThatHasReportedStrictModeOffWaitsForANewVersion() {
+    void masterThatDisablesStrictModeWaitsForANewVotersVersion() {
         assertSentinelsAreRemembered();
         var strict = master.member.strictConfig();
         master.member.configureStrictMode(StrictConfig.OFF);
@@ -254,8 +254,8 @@ class StrictModeTest {
         agree(1, 1);
         replica.confirmUntil(
                 "the master misses a voter",
-                () -> !master.member.servingChecks().strictState().equals("ok"));
-        assertEquals("waiting_for_sentinels", master.member.servingChecks().strictState());
+                () -> !master.member.servingChecks().strictModeStatus().equals("ok"));
+        assertEquals("waiting_for_sentinels", master.member.servingChecks().strictModeStatus());
         try (var writer = new TestClient(master.port)) {
             writer.send("SET key value");
             replica.awaitWrite("value");
@@ -271,7 +271,7 @@ class StrictModeTest {
     private AgreeReply agree(long version, int strictReplicas, String... counted) {
         return master.member
                 .sentinelRequests()
-                .handleAgreeRequest(AgreeRequest.newBuilder()
+                .agreeOnVoters(AgreeRequest.newBuilder()
                         .setVotersVersion(version)
                         .setStrictReplicas(strictReplicas)
                         .addNodes(master.status().getNodeId())
@@ -282,13 +282,13 @@ class StrictModeTest {
     /// With `strict-replicas 2`, the sentinels can elect a single node on the other side of a partition. So the
     /// confirmation of one replica is not enough here.
     @Test
-    void isolatedMasterNeedsTheReplicaCountThatTheSentinelsKnow() {
+    void isolatedMasterKeepsTheReplicaCountAgreedWithSentinels() {
         assertSentinelsAreRemembered();
         agree(1, 2, replica.nodeId());
         master.hasSentinels = false;
         Await.until(
                 "two replicas are needed",
-                () -> master.member.servingChecks().strictState().equals("waiting_for_sentinels"));
+                () -> master.member.servingChecks().strictModeStatus().equals("waiting_for_sentinels"));
         try (var writer = new TestClient(master.port)) {
             writer.send("SET key value");
             replica.awaitWrite("value");
@@ -326,7 +326,8 @@ class StrictModeTest {
         replica.awaitWrite("value");
         replica.confirmReceived();
         Await.until(
-                "the replica has the write", () -> master.member.replicas().hasAnyNodeReceived(master.journal.end()));
+                "the replica has the write",
+                () -> master.member.replicas().hasAnyGrpcReplicaReceived(master.journal.end()));
         assertEquals("OK", master.call("FAILOVER TIMEOUT 50"));
         Await.until("it ends", () -> master.member.failover().state() == Failover.State.NO_FAILOVER);
         assertEquals(1, master.status().getPosition().getEpoch());

@@ -220,7 +220,10 @@ public final class TestNode implements AutoCloseable {
                     new TransactionCommands(),
                     new PersistenceCommands(rewriter, saver, Thread::startVirtualThread),
                     new ClusterCommands(
-                            state, NodeAnnouncement.of(config, identity.nodeId(), directory), keyspace, journal::end),
+                            state,
+                            NodeAnnouncement.createNodeEntry(config, identity.nodeId(), directory),
+                            keyspace,
+                            journal::end),
                     new CommandCommands(dispatch::table),
                     new MigrateCommands(
                             new KeyMigrator(
@@ -325,7 +328,7 @@ public final class TestNode implements AutoCloseable {
     void take(ClusterMap map) {
         var slots = new SlotMap(map, status().getNodeId());
         state.setSlotMap(slots);
-        member.onMapChanged(slots);
+        member.onSlotMapChanged(slots);
     }
 
     /// The node's entry in the map.

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 class UpgradedConnectionTest {
     /// A publisher can still have the connection. Its tasks free the buffers of other clients of the same event loop.
     @Test
-    void lateTaskRunsOnTheFormerEventLoop(@TempDir Path directory) throws IOException {
+    void taskSubmittedAfterTheUpgradeRunsOnTheFormerEventLoop(@TempDir Path directory) throws IOException {
         try (var node = new TestNode(directory, Ports.take());
                 var client = new RespClient(node.port)) {
             long id = Long.parseLong(client.ask("CLIENT ID").substring(1));

@@ -71,7 +71,7 @@ class WatchingSentinelsTest {
     }
 
     @Test
-    void sentinelsThatAreGoneOrHaveNoLeaderAreSkipped() throws Exception {
+    void unreachableOrLeaderlessSentinelsAreSkipped() throws Exception {
         heard(1, () -> sentinels.onHandOverOutcome(DONE));
         heard(2, () -> sentinels.onHandOverOutcome(DONE));
         heard(

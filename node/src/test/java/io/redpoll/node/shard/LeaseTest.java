@@ -33,7 +33,7 @@ class LeaseTest {
     }
 
     @Test
-    void leaseCountsFromTheLastMessage() {
+    void leaseDurationStartsAtTheLastMessage() {
         var lease = new Lease(clock);
         lease.awaitExpiry();
         long heardAtNs = clock.nowNs;

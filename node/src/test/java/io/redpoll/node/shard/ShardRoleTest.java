@@ -87,7 +87,7 @@ class ShardRoleTest {
 
     /// The node disconnects its clients then. A client that has already written to the new master must not be one.
     @Test
-    void nodeLearnsOfItsElectionOnceAndBeforeItIsMaster() throws IOException {
+    void electionListenerRunsOnceBeforeTheNodeBecomesMaster() throws IOException {
         var request = leadRequest(role.promiseEpoch(PROMISE));
         assertTrue(role.becomeMaster(request).getPromoted());
         assertTrue(role.becomeMaster(request).getPromoted());
@@ -98,7 +98,7 @@ class ShardRoleTest {
     void nodeRefusesPromotionDuringItsFinalSnapshot() throws IOException {
         var request = leadRequest(role.promiseEpoch(PROMISE));
 
-        state.restrict(ServingState.SHUTTING_DOWN);
+        state.addRestrictions(ServingState.SHUTTING_DOWN);
 
         assertFalse(role.becomeMaster(request).getPromoted());
     }

@@ -80,7 +80,7 @@ class WriteLeaseTest {
                 }
                 requests.clear();
                 lease.renewIfDue();
-                isAlways &= lease.allowsReply();
+                isAlways &= lease.mayAcknowledgeWrite();
             }
             return isAlways;
         }
@@ -91,18 +91,18 @@ class WriteLeaseTest {
         }
 
         boolean isCutOff() {
-            return state.is(ServingState.LEASE_EXPIRED);
+            return state.hasRestriction(ServingState.LEASE_EXPIRED);
         }
     }
 
     @Test
-    void isolatedMasterHoldsRepliesBeforeTheTimeoutAndRefusesWritesLater() {
+    void isolatedMasterFirstHoldsRepliesAndThenRefusesWrites() {
         for (boolean isInCluster : List.of(true, false)) {
             var master = new Master(isInCluster, "a");
             master.isolate();
             assertTrue(master.pass(LEASE_MS - 100));
             nowNs += 90 * MS;
-            assertFalse(master.lease.allowsReply(), "a little early, and without a tick");
+            assertFalse(master.lease.mayAcknowledgeWrite(), "a little early, and without a tick");
             master.pass(WAIT_MS);
             assertFalse(master.isCutOff());
             master.pass(100);
@@ -147,7 +147,7 @@ class WriteLeaseTest {
     }
 
     @Test
-    void masterResumedAfterASuspensionHoldsRepliesAndIsNotCutOff() {
+    void suspendedMasterHoldsRepliesButDoesNotCountAsIsolated() {
         var master = new Master(true, "a");
         master.isolate();
         master.pass(LEASE_MS + 100);
@@ -156,7 +156,7 @@ class WriteLeaseTest {
         master.confirmations.put("a", askedAtNs);
         master.lease.onGranted(askedAtNs);
         master.lease.onGranted(nowNs + MS);
-        assertFalse(master.lease.allowsReply(), "the answers that have waited for it are too old");
+        assertFalse(master.lease.mayAcknowledgeWrite(), "the answers that have waited for it are too old");
         assertTrue(master.lease.renewIfDue());
         master.answering.add("a");
         assertTrue(master.pass(100));
@@ -174,7 +174,7 @@ class WriteLeaseTest {
     }
 
     @Test
-    void onlyAMasterOutsideAClusterConcludesThatItsSentinelsWereRemoved() {
+    void onlyAStandaloneMasterAssumesItsSentinelsWereRemoved() {
         for (boolean isInCluster : List.of(true, false)) {
             var master = new Master(isInCluster, "a");
             master.sentinelAnswers = false;
@@ -194,16 +194,16 @@ class WriteLeaseTest {
     void restartedMasterWaitsBrieflyForItsSentinels() {
         var replaced = new Master(false);
         replaced.isolate();
-        replaced.lease.holdRepliesUntilTerms();
-        assertFalse(replaced.lease.allowsReply());
+        replaced.lease.holdRepliesUntilTermsArrive();
+        assertFalse(replaced.lease.mayAcknowledgeWrite());
         replaced.terms("a");
         replaced.pass(60_000);
         assertTrue(replaced.isCutOff());
 
         var alone = new Master(false);
         alone.isolate();
-        alone.lease.holdRepliesUntilTerms();
-        alone.pass(TimeUnit.NANOSECONDS.toMillis(WriteLease.WAIT_AFTER_RESTART_NS));
+        alone.lease.holdRepliesUntilTermsArrive();
+        alone.pass(TimeUnit.NANOSECONDS.toMillis(WriteLease.SENTINEL_WAIT_AFTER_RESTART_NS));
         assertTrue(alone.pass(60_000));
     }
 
@@ -217,13 +217,13 @@ class WriteLeaseTest {
         assertTrue(master.pass(60_000));
 
         master.lease.setEnabled(true);
-        assertFalse(master.lease.allowsReply());
+        assertFalse(master.lease.mayAcknowledgeWrite());
         master.shardId = "after a reset";
         assertTrue(master.pass(60_000));
     }
 
     @Test
-    void masterNeedsNoLeaseAfterTermsWithoutADuration() {
+    void leaseTermsWithoutADurationDisableTheLease() {
         var master = new Master(true, "a");
         master.lease.applyTerms(LeaseTerms.getDefaultInstance());
         master.isolate();

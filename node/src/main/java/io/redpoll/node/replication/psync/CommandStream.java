@@ -53,7 +53,7 @@ final class CommandStream implements Runnable {
     private static final int OFFSET_MAPPINGS_MAX = 4096;
 
     /// The heap of a command that waits for the thread.
-    private static final int QUEUED_COMMAND_BYTES = 200;
+    private static final int QUEUED_COMMAND_HEAP_BYTES = 200;
 
     private static final byte[] GETACK =
             "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -64,7 +64,7 @@ final class CommandStream implements Runnable {
     private final BacklogLimits backlogLimits = new BacklogLimits(MemoryCeiling.PROCESS);
     private final MonotonicClock clock;
     private final MemoryThrottle throttle;
-    private final RecordText recordText = new RecordText();
+    private final RecordText recordConverter = new RecordText();
     private final RecordText.Sink sink = new RecordText.Sink() {
         @Override
         public void put(byte[] bytes) {
@@ -84,7 +84,7 @@ final class CommandStream implements Runnable {
     private final HeapAccount queueHeapAccount = HeapBudget.CLIENTS.openAccount(HeapBudget.CLIENTS.bytesMax() / 5);
 
     // Written under the monitor.
-    private volatile boolean isUnused = true;
+    private volatile boolean hasNoReplicas = true;
     private volatile boolean isEnded;
 
     // Guarded by the monitor.
@@ -174,7 +174,7 @@ final class CommandStream implements Runnable {
         }
         removeReplica(replica);
         joiningReplicas.add(new Joining(replica, from));
-        isUnused = false;
+        hasNoReplicas = false;
         startJoiningReplicas(journalPosition);
         return true;
     }
@@ -191,20 +191,20 @@ final class CommandStream implements Runnable {
             piece = next;
         }
         replicas.add(replica);
-        isUnused = false;
-        replica.begin(new Cursor(piece, (int) (offset - piece.startOffset)));
+        hasNoReplicas = false;
+        replica.startStreamingAt(new Cursor(piece, (int) (offset - piece.startOffset)));
         return true;
     }
 
     synchronized void removeReplica(PsyncReplica replica) {
         replicas.remove(replica);
         joiningReplicas.removeIf(each -> each.replica == replica);
-        isUnused = replicas.isEmpty() && joiningReplicas.isEmpty();
+        hasNoReplicas = replicas.isEmpty() && joiningReplicas.isEmpty();
         freeSentPieces(0);
     }
 
-    boolean isUnused() {
-        return isUnused;
+    boolean hasNoReplicas() {
+        return hasNoReplicas;
     }
 
     /// Returns up to `bytesMax` bytes from a replica's position, and advances that position; null if there are no new
@@ -238,7 +238,7 @@ final class CommandStream implements Runnable {
     }
 
     /// Bytes in memory.
-    synchronized long heldBytes() {
+    synchronized long bufferedBytes() {
         return endOffset - firstPiece.startOffset;
     }
 
@@ -261,10 +261,10 @@ final class CommandStream implements Runnable {
             command.release();
             return;
         }
-        queueHeapAccount.charge(QUEUED_COMMAND_BYTES);
+        queueHeapAccount.charge(QUEUED_COMMAND_HEAP_BYTES);
         queuedCommands.add(command);
         if (isEnded) {
-            dropQueued();
+            dropQueuedCommands();
         } else {
             journalReader.wake();
         }
@@ -275,16 +275,16 @@ final class CommandStream implements Runnable {
         enqueueCommand(Unpooled.directBuffer(command.length).writeBytes(command));
     }
 
-    private @Nullable ByteBuf pollQueued() {
+    private @Nullable ByteBuf pollQueuedCommand() {
         var command = queuedCommands.poll();
         if (command != null) {
-            queueHeapAccount.release(QUEUED_COMMAND_BYTES);
+            queueHeapAccount.release(QUEUED_COMMAND_HEAP_BYTES);
         }
         return command;
     }
 
-    private void dropQueued() {
-        for (var command = pollQueued(); command != null; command = pollQueued()) {
+    private void dropQueuedCommands() {
+        for (var command = pollQueuedCommand(); command != null; command = pollQueuedCommand()) {
             command.release();
         }
     }
@@ -292,8 +292,8 @@ final class CommandStream implements Runnable {
     private synchronized boolean appendQueuedCommands() {
         boolean hasAppended = false;
         long endMax = endOffset + LARGE_RECORD_BYTES;
-        for (var command = pollQueued(); command != null; command = pollQueued()) {
-            if (!isUnused) {
+        for (var command = pollQueuedCommand(); command != null; command = pollQueuedCommand()) {
+            if (!hasNoReplicas) {
                 append(command.memoryAddress() + command.readerIndex(), command.readableBytes());
                 hasAppended = true;
             }
@@ -328,7 +328,7 @@ final class CommandStream implements Runnable {
             while (!isEnded()) {
                 boolean hasAppended = readJournal();
                 hasAppended |= appendQueuedCommands();
-                freeMemory();
+                enforceBacklogLimits();
                 if (hasAppended) {
                     sendPending();
                 } else if (journalReader.hasLostPosition()) {
@@ -348,14 +348,14 @@ final class CommandStream implements Runnable {
     private boolean readJournal() {
         boolean found = journalReader.poll(BATCH_BYTES);
         if (journalReader.polledBytes() < LARGE_RECORD_BYTES) {
-            copyRecords();
+            appendJournalRecords();
             return found;
         }
         freeSentPieces(journalReader.polledBytes());
         throttle.awaitRoom(journalReader.polledBytes());
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             if (room.tryReserveNextStep(journalReader.polledBytes())) {
-                copyRecords();
+                appendJournalRecords();
             } else {
                 end("there is no memory to send a write of %d bytes".formatted(journalReader.polledBytes()));
             }
@@ -363,12 +363,12 @@ final class CommandStream implements Runnable {
         return found;
     }
 
-    private synchronized void copyRecords() {
+    private synchronized void appendJournalRecords() {
         long from = journalReader.position();
         long address = journalReader.polledAddress();
         for (int at = 0; at < journalReader.polledBytes() && !isEnded; at += Frame.totalBytes(address + at)) {
             startJoiningReplicas(from + at);
-            recordText.writeAsCommands(address + at, sink);
+            recordConverter.writeAsCommands(address + at, sink);
             trackLargestRecord(Frame.payloadLength(address + at));
         }
         journalPosition = journalReader.endPosition();
@@ -384,7 +384,7 @@ final class CommandStream implements Runnable {
     }
 
     /// Frees the pieces that are not needed any more. If memory is short, disconnects slow replicas.
-    private void freeMemory() {
+    private void enforceBacklogLimits() {
         freeSentPieces(0);
         boolean isGraceOver = backlogLimits.isLargeRecordGraceOver(clock.nowNs());
         long lagMax = backlogLimits.lagBytesMax();
@@ -418,8 +418,8 @@ final class CommandStream implements Runnable {
             if (each.position <= at) {
                 joiningReplicas.remove(each);
                 replicas.add(each.replica);
-                recordText.resetSelectedDb();
-                each.replica.begin(new Cursor(lastPiece, lastPiece.bytes.writerIndex()));
+                recordConverter.resetSelectedDb();
+                each.replica.startStreamingAt(new Cursor(lastPiece, lastPiece.bytes.writerIndex()));
             }
         }
     }
@@ -470,16 +470,16 @@ final class CommandStream implements Runnable {
             return;
         }
         long backlogFrom = endOffset
-                - Math.min(backlogBytes.getAsLong(), backlogLimits.backlogBytesMax(heldBytes() - neededBytes));
+                - Math.min(backlogBytes.getAsLong(), backlogLimits.backlogBytesMax(bufferedBytes() - neededBytes));
         for (var next = firstPiece.next;
-                next != null && firstPiece.endOffset() <= backlogFrom && !isNeeded(firstPiece);
+                next != null && firstPiece.endOffset() <= backlogFrom && !isPieceNeeded(firstPiece);
                 next = firstPiece.next) {
             firstPiece.bytes.release();
             firstPiece = next;
         }
     }
 
-    private boolean isNeeded(Piece piece) {
+    private boolean isPieceNeeded(Piece piece) {
         for (var replica : replicas) {
             var cursor = replica.cursor();
             if (cursor != null && cursor.piece == piece) {
@@ -516,7 +516,7 @@ final class CommandStream implements Runnable {
 
     private synchronized void close() {
         journalReader.close();
-        dropQueued();
+        dropQueuedCommands();
         for (@Nullable Piece piece = firstPiece; piece != null; piece = piece.next) {
             piece.bytes.release();
         }

@@ -56,8 +56,8 @@ import org.jspecify.annotations.Nullable;
 final class PsyncLink implements MasterLink {
     private static final Logger LOG = Logger.getLogger(PsyncLink.class.getName());
     private static final int READ_BUFFER_BYTES = 64 << 10;
-    private static final int CONNECT_MS_MAX = 5_000;
-    private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(64 << 10, 0);
+    private static final int CONNECT_TIMEOUT_MS_MAX = 5_000;
+    private static final RespClient.Buffers CLIENT_BUFFERS = new RespClient.Buffers(64 << 10, 0);
     private static final long RETRY_MS_MIN = 100;
     private static final long RETRY_MS_MAX = 1_000;
 
@@ -69,7 +69,7 @@ final class PsyncLink implements MasterLink {
 
     /// The version that this node announces. Valkey sends hash fields with an expiry time only to replicas that are new
     /// enough.
-    private static final String VALKEY_VERSION = "9.0.0";
+    private static final String ANNOUNCED_VALKEY_VERSION = "9.0.0";
 
     private final RedisMasters redisMasters;
     private final DataReplacement replacement;
@@ -80,17 +80,17 @@ final class PsyncLink implements MasterLink {
     private volatile Master master;
     private volatile FeedReceiver.Link linkState = FeedReceiver.Link.CONNECT;
     private volatile boolean isStopped;
-    private volatile boolean isCaughtUp;
+    private volatile boolean hasCompleteCopy;
     private volatile boolean hasMasterData;
 
     /// Whether REPLICAOF has named this master and no connection to it has succeeded since.
     private volatile boolean isNewlyConfigured;
 
     private volatile long epoch;
-    private volatile long heardAtNs;
+    private volatile long lastHeardAtNs;
     private volatile long downSinceNs;
     private volatile String lastWarning = "";
-    private volatile long syncBytes;
+    private volatile long syncReceivedBytes;
     private volatile RedisPosition position;
 
     /// The replication id of the data here. Unlike the position, it stays known if the stream cannot be continued.
@@ -103,23 +103,23 @@ final class PsyncLink implements MasterLink {
     private final MasterStreamApplier applier;
     private final ReassemblyBuffer buffer = new ReassemblyBuffer();
     private final MemoryThrottle throttle;
-    private long retryMs = RETRY_MS_MIN;
+    private long retryDelayMs = RETRY_MS_MIN;
 
     /// The pause before the next attempt if the last full resynchronization failed; otherwise 0.
-    private long fullSyncRetryMs;
+    private long fullSyncRetryDelayMs;
 
     // Used only by the thread that acknowledges.
-    private long offsetAwaitingSync;
-    private long journalEndAwaitingSync;
+    private long offsetAwaitingFsync;
+    private long journalEndAwaitingFsync;
     private long durableOffset;
 
-    /// @param isCaughtUp whether the data here is complete, though possibly old
+    /// @param hasCompleteCopy whether the data here is complete, though possibly old
     /// @param position the position up to which this node has the data of a Redis server
     PsyncLink(
             RedisMasters redisMasters,
             DataReplacement replacement,
             Master master,
-            boolean isCaughtUp,
+            boolean hasCompleteCopy,
             RedisPosition position,
             DataLossPolicy dataLossPolicy) {
         this.dataLossPolicy = dataLossPolicy;
@@ -128,15 +128,15 @@ final class PsyncLink implements MasterLink {
         this.data = redisMasters.data();
         this.master = master;
         this.isNewlyConfigured = master.mayReplaceData();
-        this.isCaughtUp = isCaughtUp;
+        this.hasCompleteCopy = hasCompleteCopy;
         this.position = position;
         this.replicationId = position.replicationId();
         this.hasMasterData = position.isKnown();
         this.epoch = data.journal().epochs().epoch();
         this.applier = redisMasters.applier();
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
-        this.heardAtNs = data.monotonicClock().nowNs();
-        this.downSinceNs = heardAtNs;
+        this.lastHeardAtNs = data.monotonicClock().nowNs();
+        this.downSinceNs = lastHeardAtNs;
         this.thread = Thread.ofPlatform().daemon().name("master-link").unstarted(this::run);
     }
 
@@ -188,7 +188,7 @@ final class PsyncLink implements MasterLink {
                     }
                     position = RedisPosition.NONE; // the same bytes would fail again
                     if (data.recovery().missingWrites().hasAny()) {
-                        isCaughtUp = false;
+                        hasCompleteCopy = false;
                     }
                     warnOnce(ErrorText.of(e));
                 } finally {
@@ -214,8 +214,8 @@ final class PsyncLink implements MasterLink {
     }
 
     private void waitBeforeRetry() {
-        long untilNs =
-                data.monotonicClock().nowNs() + TimeUnit.MILLISECONDS.toNanos(Math.max(retryMs, fullSyncRetryMs));
+        long untilNs = data.monotonicClock().nowNs()
+                + TimeUnit.MILLISECONDS.toNanos(Math.max(retryDelayMs, fullSyncRetryDelayMs));
         while (!isStopped && data.monotonicClock().nowNs() - untilNs < 0) {
             data.monotonicClock().parkNs(this, untilNs - data.monotonicClock().nowNs());
         }
@@ -233,21 +233,21 @@ final class PsyncLink implements MasterLink {
     private void connectAndReplicate() throws IOException, InterruptedException {
         var config = redisMasters.config();
         int timeoutMs = (int) Math.min(Integer.MAX_VALUE, TimeUnit.SECONDS.toMillis(config.timeoutSeconds()));
-        retryMs = Math.min(RETRY_MS_MAX, retryMs * 2);
+        retryDelayMs = Math.min(RETRY_MS_MAX, retryDelayMs * 2);
         var plainSocket = new OutgoingSocket();
         socket = plainSocket;
         if (isStopped) {
             return;
         }
         var address = new HostAndPort(master.host(), master.port());
-        int connectMs = Math.min(CONNECT_MS_MAX, timeoutMs);
+        int connectMs = Math.min(CONNECT_TIMEOUT_MS_MAX, timeoutMs);
         try (var connection = RespClient.connect(
                 plainSocket,
                 HostLookups.FOR_KNOWN_HOSTS,
                 address,
                 connectMs,
                 redisMasters.tls()::encryptIfConfigured,
-                BUFFERS)) {
+                CLIENT_BUFFERS)) {
             login(connection, config);
             var kind = sendAndReadLine(connection, "REPLCONF", SyncCommands.HAS_KEYS_OPTION, "1");
             if (kind.startsWith("+") || kind.endsWith(SyncCommands.NO_KEYS_ERROR)) {
@@ -256,7 +256,7 @@ final class PsyncLink implements MasterLink {
             }
             handshake(connection, config);
             connection.setTimeoutMs(timeoutMs);
-            synchronize(connection);
+            requestPsync(connection);
             var acknowledging = Thread.ofVirtual().name("master-ack").start(() -> sendPeriodicAcks(connection));
             try {
                 receiveCommands(connection);
@@ -285,16 +285,16 @@ final class PsyncLink implements MasterLink {
     }
 
     private void handshake(RespClient connection, ReplicationConfig config) throws IOException {
-        sendAndReadLine(connection, "REPLCONF", "listening-port", Integer.toString(redisMasters.port()));
+        sendAndReadLine(connection, "REPLCONF", "listening-port", Integer.toString(redisMasters.clientPort()));
         if (!config.announceHost().isEmpty()) {
             sendAndReadLine(connection, "REPLCONF", "ip-address", config.announceHost());
         }
         sendAndReadLine(connection, "REPLCONF", "capa", "eof", "capa", "psync2");
-        sendAndReadLine(connection, "REPLCONF", "version", VALKEY_VERSION); // Redis refuses this option
+        sendAndReadLine(connection, "REPLCONF", "version", ANNOUNCED_VALKEY_VERSION); // Redis refuses this option
     }
 
     /// Asks for the commands that are missing here. If the master does not have them any more, asks for all data.
-    private void synchronize(RespClient connection) throws IOException, InterruptedException {
+    private void requestPsync(RespClient connection) throws IOException, InterruptedException {
         var known = position;
         var reply = known.isKnown()
                 ? sendAndReadLine(connection, "PSYNC", known.replicationId(), Long.toString(known.offset() + 1))
@@ -309,7 +309,7 @@ final class PsyncLink implements MasterLink {
             onSynchronized();
         } else if (words[0].equals("+FULLRESYNC") && words.length >= 3 && words[2].matches("[0-9]{1,18}")) {
             linkState = FeedReceiver.Link.SYNC;
-            syncBytes = 0;
+            syncReceivedBytes = 0;
             LOG.log(Level.INFO, "MASTER <-> REPLICA sync: full resynchronization from {0} with PSYNC", master);
             runFullSync(connection, new RedisPosition(words[1], Long.parseLong(words[2]), 0));
             onSynchronized();
@@ -324,22 +324,22 @@ final class PsyncLink implements MasterLink {
         linkState = FeedReceiver.Link.CONNECTED;
         hasMasterData = true;
         isNewlyConfigured = false;
-        isCaughtUp = true;
+        hasCompleteCopy = true;
         lastWarning = "";
-        retryMs = RETRY_MS_MIN;
-        fullSyncRetryMs = 0;
+        retryDelayMs = RETRY_MS_MIN;
+        fullSyncRetryDelayMs = 0;
         dataLossPolicy.reset();
-        data.state().liftRestrictions(ServingState.STALE);
+        data.servingState().liftRestrictions(ServingState.STALE_REPLICA);
     }
 
     /// Receives an RDB file, loads it next to the current data, and then replaces the current data. If there is no
     /// memory for both, deletes the current data and loads the file again.
     private void runFullSync(RespClient connection, RedisPosition next) throws IOException, InterruptedException {
-        fullSyncRetryMs = Math.clamp(fullSyncRetryMs * 2, RETRY_MS_MAX, FULL_SYNC_RETRY_MS_MAX);
+        fullSyncRetryDelayMs = Math.clamp(fullSyncRetryDelayMs * 2, RETRY_MS_MAX, FULL_SYNC_RETRY_MS_MAX);
         var path = data.recovery().receivedRdbPath();
         var database = new AtomicInteger();
         try {
-            receiveFile(connection, path);
+            receiveRdbFile(connection, path);
             var heartbeats = Thread.ofVirtual().name("master-ack").start(() -> sendHeartbeats(connection));
             var newKeyspace = data.recovery().newKeyspace();
             try {
@@ -384,20 +384,20 @@ final class PsyncLink implements MasterLink {
                     () -> data.recovery().loader().loadReceivedRdb(path, newKeyspace, () -> false, database),
                     () -> isStopped);
         }
-        rejectEmptyMaster(newKeyspace, libraries, next);
+        guardAgainstEmptyMaster(newKeyspace, libraries, next);
         return replacement.run(newKeyspace, prepareNewEpoch(), libraries, () -> isStopped);
     }
 
-    private void receiveFile(RespClient connection, Path path) throws IOException {
+    private void receiveRdbFile(RespClient connection, Path path) throws IOException {
         redisMasters.disk().delete(path);
         try (var file = redisMasters.disk().openForAppend(path);
                 var out = new BufferedOutputStream(
-                        countingSyncBytes(Channels.newOutputStream(file)), READ_BUFFER_BYTES)) {
+                        withSyncByteCounting(Channels.newOutputStream(file)), READ_BUFFER_BYTES)) {
             SnapshotTransfer.copy(connection.in(), out);
         }
     }
 
-    private OutputStream countingSyncBytes(OutputStream out) {
+    private OutputStream withSyncByteCounting(OutputStream out) {
         return new FilterOutputStream(out) {
             private long received;
 
@@ -405,22 +405,22 @@ final class PsyncLink implements MasterLink {
             public void write(byte[] bytes, int from, int length) throws IOException {
                 out.write(bytes, from, length);
                 received += length;
-                syncBytes = received;
-                heardAtNs = data.monotonicClock().nowNs();
+                syncReceivedBytes = received;
+                lastHeardAtNs = data.monotonicClock().nowNs();
             }
         };
     }
 
     /// Protects this node's data from an empty master, which may have lost its data in a restart. The check does not
     /// apply if an operator has just named the master.
-    private void rejectEmptyMaster(Keyspace newKeyspace, List<byte[]> libraries, RedisPosition next)
+    private void guardAgainstEmptyMaster(Keyspace newKeyspace, List<byte[]> libraries, RedisPosition next)
             throws IOException, InterruptedException {
         boolean isEmpty = libraries.isEmpty() && !hasKeys(newKeyspace);
         if (isEmpty
                 && !mayReplaceLocalData()
                 && data.keyCount() > 0
                 && !next.replicationId().equals(replicationId)
-                && !dataLossPolicy.tryAllowReplacement(master, "it is empty", () -> isStopped)) {
+                && !dataLossPolicy.tryAllowDataReplacement(master, "it is empty", () -> isStopped)) {
             throw new IOException(
                     "it has no data, perhaps because it lost it in a restart. The %d keys here are kept. REPLICAOF %s %d here replaces them; REPLICAOF NO ONE here makes this node the master"
                             .formatted(data.keyCount(), master.host(), master.port()));
@@ -457,11 +457,11 @@ final class PsyncLink implements MasterLink {
             if (read < 0) {
                 throw new EOFException("the master closed the connection");
             }
-            heardAtNs = data.monotonicClock().nowNs();
+            lastHeardAtNs = data.monotonicClock().nowNs();
             throttle.awaitRoom(read);
             buffer.add(part, read);
             long openBefore = applier.openTransactionBytes();
-            long done = applyBuffer();
+            long done = applyBufferedCommands();
             buffer.discardFirst((int) done);
             data.keyspace().afterReplicatedWrite();
             position = position.advancedBy(openBefore + done - applier.openTransactionBytes(), applier.database());
@@ -472,7 +472,7 @@ final class PsyncLink implements MasterLink {
     }
 
     /// Runs the complete commands, and returns their size.
-    private long applyBuffer() throws InterruptedException {
+    private long applyBufferedCommands() throws InterruptedException {
         LoadLimit.requireRoomForMasterData(
                 2 * applier.openTransactionBytes()); // EXEC copies them to its record and to the journal
         var limit = data.keyspace().loadLimit();
@@ -530,13 +530,13 @@ final class PsyncLink implements MasterLink {
         if (!journal.file().hasFile()) {
             return 0;
         }
-        if (journalEndAwaitingSync > 0 && journal.file().durable() >= journalEndAwaitingSync) {
-            durableOffset = offsetAwaitingSync;
-            journalEndAwaitingSync = 0;
+        if (journalEndAwaitingFsync > 0 && journal.file().durable() >= journalEndAwaitingFsync) {
+            durableOffset = offsetAwaitingFsync;
+            journalEndAwaitingFsync = 0;
         }
-        if (journalEndAwaitingSync == 0) {
-            offsetAwaitingSync = position.offset(); // read first, so that all of its writes are already in the journal
-            journalEndAwaitingSync = journal.end();
+        if (journalEndAwaitingFsync == 0) {
+            offsetAwaitingFsync = position.offset(); // read first, so that all of its writes are already in the journal
+            journalEndAwaitingFsync = journal.end();
         }
         return durableOffset;
     }
@@ -565,8 +565,8 @@ final class PsyncLink implements MasterLink {
     }
 
     @Override
-    public boolean isCaughtUp() {
-        return isCaughtUp;
+    public boolean hasCompleteCopy() {
+        return hasCompleteCopy;
     }
 
     @Override
@@ -589,12 +589,12 @@ final class PsyncLink implements MasterLink {
 
     @Override
     public void onDataReplaced() {
-        master = master.withoutDataReplacement();
+        master = master.forbiddingDataReplacement();
     }
 
     @Override
-    public long heardAtNs() {
-        return heardAtNs;
+    public long lastHeardAtNs() {
+        return lastHeardAtNs;
     }
 
     @Override
@@ -609,7 +609,7 @@ final class PsyncLink implements MasterLink {
 
     @Override
     public long syncReceivedBytes() {
-        return syncBytes;
+        return syncReceivedBytes;
     }
 
     @Override

@@ -36,12 +36,12 @@ final class PsyncReplica implements Replica {
     private static final int SEND_QUEUE_BUFFERS_MAX = 48;
 
     private static final int CHUNK_BYTES = 128 << 10;
-    private static final long POLL_NS = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long POLL_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(100);
 
     private final PsyncReplicas psyncReplicas;
     private final Session session;
-    private final ReplicaIntroduction introduction;
-    private final boolean speaksPsync;
+    private final ReplicaIntroduction handshakeInfo;
+    private final boolean supportsPsync;
     private final Thread fullSyncThread;
 
     private volatile Stage stage = Stage.WAIT_BGSAVE;
@@ -49,8 +49,8 @@ final class PsyncReplica implements Replica {
     private volatile long acknowledgedOffset = -1;
     private volatile long receivedPosition;
     private volatile long durablePosition;
-    private volatile long heardAtNs;
-    private volatile @Nullable String endReason;
+    private volatile long lastHeardAtNs;
+    private volatile @Nullable String disconnectReason;
 
     @GuardedBy("this")
     private long unsentBytes;
@@ -59,18 +59,18 @@ final class PsyncReplica implements Replica {
     private int unsentBuffers;
 
     /// The place that FULLRESYNC has announced; null before that. Used only by [#fullSyncThread].
-    private CommandStream.@Nullable Cursor announcedCursor;
+    private CommandStream.@Nullable Cursor fullResyncCursor;
 
     // Used only by the periodic task.
     private long slowSinceNs;
 
-    /// @param speaksPsync whether it asked by PSYNC, so that it can resume later and acknowledges offsets
-    PsyncReplica(PsyncReplicas psyncReplicas, Session session, boolean speaksPsync) {
+    /// @param supportsPsync whether it asked by PSYNC, so that it can resume later and acknowledges offsets
+    PsyncReplica(PsyncReplicas psyncReplicas, Session session, boolean supportsPsync) {
         this.psyncReplicas = psyncReplicas;
-        this.heardAtNs = psyncReplicas.clock().nowNs();
+        this.lastHeardAtNs = psyncReplicas.clock().nowNs();
         this.session = session;
-        this.introduction = session.replicaIntroduction();
-        this.speaksPsync = speaksPsync;
+        this.handshakeInfo = session.replicaIntroduction();
+        this.supportsPsync = supportsPsync;
         this.fullSyncThread = Thread.ofPlatform()
                 .name("sync " + host() + ":" + port())
                 .daemon()
@@ -83,8 +83,8 @@ final class PsyncReplica implements Replica {
 
     @Override
     public String host() {
-        if (!introduction.host().isEmpty()) {
-            return introduction.host();
+        if (!handshakeInfo.host().isEmpty()) {
+            return handshakeInfo.host();
         }
         var address = session.connection().remoteAddress();
         int colon = address.lastIndexOf(':');
@@ -94,7 +94,7 @@ final class PsyncReplica implements Replica {
 
     @Override
     public int port() {
-        return introduction.port();
+        return handshakeInfo.port();
     }
 
     @Override
@@ -104,7 +104,7 @@ final class PsyncReplica implements Replica {
 
     @Override
     public boolean isOnline() {
-        return stage == Stage.ONLINE && endReason == null;
+        return stage == Stage.ONLINE && disconnectReason == null;
     }
 
     @Override
@@ -119,8 +119,8 @@ final class PsyncReplica implements Replica {
     }
 
     @Override
-    public long heardAtNs() {
-        return heardAtNs;
+    public long lastHeardAtNs() {
+        return lastHeardAtNs;
     }
 
     private String name() {
@@ -138,9 +138,9 @@ final class PsyncReplica implements Replica {
 
     /// Continues from the replica's offset.
     void continueStream(String reply) {
-        leaveIfEnded();
+        leaveStreamIfDisconnected();
         synchronized (this) {
-            push(reply);
+            send(reply);
             stage = Stage.ONLINE;
         }
         sendPending();
@@ -148,7 +148,7 @@ final class PsyncReplica implements Replica {
 
     private void runFullSync() {
         try {
-            if (sendSnapshot() && introduction.wantsOnlySnapshot()) {
+            if (sendSnapshot() && handshakeInfo.wantsOnlySnapshot()) {
                 awaitEmptyQueue(); // the end of the session discards it
                 session.connection().closeAfterReply();
             }
@@ -170,11 +170,11 @@ final class PsyncReplica implements Replica {
         long beganNs = psyncReplicas.clock().nowNs();
         psyncReplicas.connectedReplicas().countFullSync();
         var version = psyncReplicas.saver().rdbVersion();
-        if (version == RdbVersion.AUTO && introduction.isValkey9OrLater()) {
+        if (version == RdbVersion.AUTO && handshakeInfo.isValkey9OrLater()) {
             version = RdbVersion.VALKEY_9;
         }
-        var contents = new Saver.Contents(!introduction.excludesKeys(), !introduction.excludesFunctions(), version);
-        boolean needsStream = speaksPsync || !introduction.wantsOnlySnapshot();
+        var contents = new Saver.Contents(!handshakeInfo.excludesKeys(), !handshakeInfo.excludesFunctions(), version);
+        boolean needsStream = supportsPsync || !handshakeInfo.wantsOnlySnapshot();
         var written = psyncReplicas
                 .saver()
                 .write(contents, needsStream ? this::joinStream : () -> {}, this::onSnapshotProgress);
@@ -183,15 +183,15 @@ final class PsyncReplica implements Replica {
             return false;
         }
         try (var file = written) {
-            if (needsStream && !awaitOffset()) {
+            if (needsStream && !awaitFullResyncReply()) {
                 return false;
             }
             synchronized (this) {
-                heardAtNs = psyncReplicas.clock().nowNs();
+                lastHeardAtNs = psyncReplicas.clock().nowNs();
                 stage = Stage.SEND_BULK;
-                push("$" + file.size() + "\r\n");
+                send("$" + file.size() + "\r\n");
             }
-            if (!sendFile(file)) {
+            if (!sendRdbFile(file)) {
                 return false;
             }
             LOG.log(Level.INFO, "Full resynchronization of {0}: {1} bytes in {2} ms", new Object[] {
@@ -201,8 +201,8 @@ final class PsyncReplica implements Replica {
                         TimeUnit.NANOSECONDS.toMillis(psyncReplicas.clock().nowNs() - beganNs))
             });
         }
-        if (!introduction.wantsOnlySnapshot()) {
-            heardAtNs = psyncReplicas.clock().nowNs();
+        if (!handshakeInfo.wantsOnlySnapshot()) {
+            lastHeardAtNs = psyncReplicas.clock().nowNs();
             stage = Stage.ONLINE;
             sendPending();
         }
@@ -213,12 +213,12 @@ final class PsyncReplica implements Replica {
     private void joinStream() {
         cursor = null;
         psyncReplicas.joinStream(this);
-        leaveIfEnded();
+        leaveStreamIfDisconnected();
     }
 
     /// A replica that has ended before it joined the stream would keep all of the stream in memory.
-    private void leaveIfEnded() {
-        if (endReason != null) {
+    private void leaveStreamIfDisconnected() {
+        if (disconnectReason != null) {
             psyncReplicas.removeReplica(this);
         }
     }
@@ -227,49 +227,49 @@ final class PsyncReplica implements Replica {
     ///
     /// @return whether the replica has disconnected
     private boolean onSnapshotProgress() {
-        if (introduction.wantsEarlyFullResyncReply()) {
-            announceOffset();
+        if (handshakeInfo.wantsEarlyFullResyncReply()) {
+            sendFullResyncReply();
         }
-        return endReason != null;
+        return disconnectReason != null;
     }
 
     /// Waits until the offset of the snapshot is announced; returns false if the replica has disconnected.
-    private boolean awaitOffset() {
-        while (endReason == null && !announceOffset()) {
-            psyncReplicas.clock().parkNs(this, POLL_NS);
+    private boolean awaitFullResyncReply() {
+        while (disconnectReason == null && !sendFullResyncReply()) {
+            psyncReplicas.clock().parkNs(this, POLL_INTERVAL_NS);
         }
-        return endReason == null;
+        return disconnectReason == null;
     }
 
     /// Sends FULLRESYNC with the id of the stream and the offset of the snapshot, unless that was done already.
     ///
     /// @return false if they are not known yet
-    private boolean announceOffset() {
+    private boolean sendFullResyncReply() {
         var start = cursor;
         var stream = psyncReplicas.stream();
         if (start == null || stream == null) {
             return false;
         }
-        if (announcedCursor == null && speaksPsync) {
+        if (fullResyncCursor == null && supportsPsync) {
             synchronized (this) {
-                push("+FULLRESYNC " + stream.replicationId() + " " + start.offset() + "\r\n");
+                send("+FULLRESYNC " + stream.replicationId() + " " + start.offset() + "\r\n");
             }
-        } else if (announcedCursor != null && announcedCursor != start) {
+        } else if (fullResyncCursor != null && fullResyncCursor != start) {
             disconnect("the snapshot had to be repeated, because the databases were emptied");
         }
-        announcedCursor = start;
+        fullResyncCursor = start;
         return true;
     }
 
-    private boolean sendFile(FileChannel file) throws IOException {
+    private boolean sendRdbFile(FileChannel file) throws IOException {
         long size = file.size();
         long at = 0;
         while (at < size) {
-            if (endReason != null) {
+            if (disconnectReason != null) {
                 return false;
             }
             if (isSendQueueFull()) {
-                psyncReplicas.clock().parkNs(this, POLL_NS);
+                psyncReplicas.clock().parkNs(this, POLL_INTERVAL_NS);
                 continue;
             }
             int length = (int) Math.min(CHUNK_BYTES, size - at);
@@ -283,7 +283,7 @@ final class PsyncReplica implements Replica {
                 }
                 at += length;
                 synchronized (this) {
-                    push(chunk.retain());
+                    send(chunk.retain());
                 }
             } finally {
                 chunk.release();
@@ -293,8 +293,8 @@ final class PsyncReplica implements Replica {
     }
 
     private void awaitEmptyQueue() {
-        while (endReason == null && !isQueueEmpty()) {
-            psyncReplicas.clock().parkNs(this, POLL_NS);
+        while (disconnectReason == null && !isQueueEmpty()) {
+            psyncReplicas.clock().parkNs(this, POLL_INTERVAL_NS);
         }
     }
 
@@ -308,12 +308,12 @@ final class PsyncReplica implements Replica {
     }
 
     @GuardedBy("this")
-    private void push(String text) {
-        push(ByteBufAllocator.DEFAULT.directBuffer(text.length()).writeBytes(text.getBytes(StandardCharsets.US_ASCII)));
+    private void send(String text) {
+        send(ByteBufAllocator.DEFAULT.directBuffer(text.length()).writeBytes(text.getBytes(StandardCharsets.US_ASCII)));
     }
 
     @GuardedBy("this")
-    private void push(ByteBuf bytes) {
+    private void send(ByteBuf bytes) {
         int length = bytes.readableBytes();
         unsentBytes += length;
         unsentBuffers++;
@@ -328,13 +328,13 @@ final class PsyncReplica implements Replica {
         if (stage == Stage.ONLINE) {
             sendPending();
         } else {
-            heardAtNs = psyncReplicas.clock().nowNs();
+            lastHeardAtNs = psyncReplicas.clock().nowNs();
             LockSupport.unpark(fullSyncThread);
         }
     }
 
     /// Called by the stream, under the stream's monitor, with the position at which this replica starts.
-    void begin(CommandStream.Cursor first) {
+    void startStreamingAt(CommandStream.Cursor first) {
         cursor = first;
     }
 
@@ -346,23 +346,23 @@ final class PsyncReplica implements Replica {
     void sendPending() {
         var stream = psyncReplicas.stream();
         var from = cursor;
-        if (stream == null || from == null || stage != Stage.ONLINE || introduction.wantsOnlySnapshot()) {
+        if (stream == null || from == null || stage != Stage.ONLINE || handshakeInfo.wantsOnlySnapshot()) {
             return;
         }
         synchronized (this) {
-            while (endReason == null && !isSendQueueFull()) {
+            while (disconnectReason == null && !isSendQueueFull()) {
                 var bytes = stream.takeBytes(from, CHUNK_BYTES);
                 if (bytes == null) {
                     return;
                 }
-                push(bytes);
+                send(bytes);
             }
         }
     }
 
     /// Called for REPLCONF ACK: up to which offset the replica has the stream, and up to which on disk.
     void onAck(long offset, long durableOffset) {
-        heardAtNs = psyncReplicas.clock().nowNs();
+        lastHeardAtNs = psyncReplicas.clock().nowNs();
         var stream = psyncReplicas.stream();
         if (stream != null && durableOffset > 0) {
             durablePosition = Math.max(durablePosition, stream.journalPositionAt(durableOffset));
@@ -376,8 +376,8 @@ final class PsyncReplica implements Replica {
     /// Called once a second: sends a heartbeat if there is nothing else to send.
     void keepAlive() {
         synchronized (this) {
-            if (stage == Stage.WAIT_BGSAVE && endReason == null && !isSendQueueFull()) {
-                push("\n");
+            if (stage == Stage.WAIT_BGSAVE && disconnectReason == null && !isSendQueueFull()) {
+                send("\n");
             }
         }
     }
@@ -385,8 +385,8 @@ final class PsyncReplica implements Replica {
     /// Whether the replica has read nothing of its file for more than `seconds`, or has sent no acknowledgement
     /// afterwards. The latter applies only to a client that sends one every second.
     boolean isSilentFor(int seconds) {
-        return (stage == Stage.SEND_BULK || (speaksPsync && isOnline() && acknowledgedOffset >= 0))
-                && psyncReplicas.clock().nowNs() - heardAtNs > TimeUnit.SECONDS.toNanos(seconds);
+        return (stage == Stage.SEND_BULK || (supportsPsync && isOnline() && acknowledgedOffset >= 0))
+                && psyncReplicas.clock().nowNs() - lastHeardAtNs > TimeUnit.SECONDS.toNanos(seconds);
     }
 
     /// Bytes of the stream that were not sent to it yet.
@@ -402,7 +402,7 @@ final class PsyncReplica implements Replica {
     }
 
     /// Whether the replica has been more than `softBytes` behind for `seconds`. Called periodically.
-    boolean isTooSlow(long lagBytes, long softBytes, int seconds) {
+    boolean isOverSoftLimit(long lagBytes, long softBytes, int seconds) {
         if (softBytes == 0 || lagBytes <= softBytes) {
             slowSinceNs = 0;
             return false;
@@ -417,10 +417,10 @@ final class PsyncReplica implements Replica {
     @Override
     public void disconnect(String reason) {
         synchronized (this) {
-            if (endReason != null) {
+            if (disconnectReason != null) {
                 return;
             }
-            endReason = reason;
+            disconnectReason = reason;
         }
         LOG.log(Level.INFO, "Closing the connection to {0}: {1}", new Object[] {name(), reason});
         psyncReplicas.removeReplica(this);

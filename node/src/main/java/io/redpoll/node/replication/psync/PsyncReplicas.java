@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 /// The replicas that use Redis's own protocol, and the stream that they share. Safe for any thread.
 public final class PsyncReplicas implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(PsyncReplicas.class.getName());
-    private static final int ID_BYTES = 20;
+    private static final int REPLICATION_ID_BYTES = 20;
     private static final byte[] PING = "*1\r\n$4\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII);
 
     /// Each full resynchronization has a thread and a temporary file, which may outlive the connection.
@@ -44,8 +44,8 @@ public final class PsyncReplicas implements AutoCloseable {
     private volatile @Nullable CommandStream stream;
 
     // Used only by the periodic task.
-    private long checkedAtNs;
-    private long pingedAtNs;
+    private long lastCheckAtNs;
+    private long lastPingAtNs;
     private long streamUsedAtNs;
 
     public PsyncReplicas(
@@ -59,9 +59,9 @@ public final class PsyncReplicas implements AutoCloseable {
         this.saver = saver;
         this.config = config;
         this.random = random;
-        this.checkedAtNs = data.monotonicClock().nowNs();
-        this.pingedAtNs = checkedAtNs;
-        this.streamUsedAtNs = checkedAtNs;
+        this.lastCheckAtNs = data.monotonicClock().nowNs();
+        this.lastPingAtNs = lastCheckAtNs;
+        this.streamUsedAtNs = lastCheckAtNs;
     }
 
     ConnectedReplicas connectedReplicas() {
@@ -89,14 +89,14 @@ public final class PsyncReplicas implements AutoCloseable {
 
     /// SYNC: sends all data, then the stream.
     void handleSync(Session session) {
-        begin(session, new PsyncReplica(this, session, false)).startFullSync();
+        registerReplica(session, new PsyncReplica(this, session, false)).startFullSync();
     }
 
     /// PSYNC: continues the stream at the client's offset, or sends all data first.
     ///
     /// @param offset the offset of the first byte that the client does not have, counted from 1
     void handlePsync(Session session, String id, long offset) {
-        var replica = begin(session, new PsyncReplica(this, session, true));
+        var replica = registerReplica(session, new PsyncReplica(this, session, true));
         var current = stream;
         if (current != null && current.tryResumeReplica(replica, id, offset - 1)) {
             connectedReplicas.countPartialSync();
@@ -118,7 +118,7 @@ public final class PsyncReplicas implements AutoCloseable {
 
     /// Turns the client's connection into a replication stream. Replies to earlier commands are sent first,
     /// because everything after them is replication data.
-    private PsyncReplica begin(Session session, PsyncReplica replica) {
+    private PsyncReplica registerReplica(Session session, PsyncReplica replica) {
         if (all().size() >= ConnectedReplicas.REPLICAS_MAX) {
             throw CommandException.error(ConnectedReplicas.TOO_MANY_REPLICAS_ERROR);
         }
@@ -150,7 +150,7 @@ public final class PsyncReplicas implements AutoCloseable {
             replica.disconnect("the journal was reset");
             return;
         }
-        var id = new byte[ID_BYTES];
+        var id = new byte[REPLICATION_ID_BYTES];
         random.nextBytes(id);
         var newStream = new CommandStream(
                 HexFormat.of().formatHex(id), reader, () -> config.get().backlogBytes(), data.monotonicClock());
@@ -192,7 +192,7 @@ public final class PsyncReplicas implements AutoCloseable {
     public void forwardPublication(Publication publication) {
         var current = stream;
         if (current == null
-                || current.isUnused()
+                || current.hasNoReplicas()
                 || !MemoryCeiling.PROCESS.hasRoom(2L * publication.getPayload().size())) {
             return;
         }
@@ -213,22 +213,22 @@ public final class PsyncReplicas implements AutoCloseable {
     public void tick(boolean hasUpstream) {
         long now = data.monotonicClock().nowNs();
         var replicas = all();
-        replicas.forEach(this::checkLimits);
-        if (now - checkedAtNs < TimeUnit.SECONDS.toNanos(1)) {
+        replicas.forEach(this::disconnectIfSlowOrSilent);
+        if (now - lastCheckAtNs < TimeUnit.SECONDS.toNanos(1)) {
             return;
         }
-        checkedAtNs = now;
+        lastCheckAtNs = now;
         replicas.forEach(PsyncReplica::keepAlive);
         var current = stream();
         if (current == null) {
             return;
         }
         var settings = config.get();
-        if (!current.isUnused()) {
+        if (!current.hasNoReplicas()) {
             streamUsedAtNs = now;
             // As in Redis, this node sends no PING if it is a replica that has lost its own master.
-            if (hasUpstream && now - pingedAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
-                pingedAtNs = now;
+            if (hasUpstream && now - lastPingAtNs >= TimeUnit.SECONDS.toNanos(settings.pingPeriodSeconds())) {
+                lastPingAtNs = now;
                 current.enqueueCommand(PING);
             }
         } else if (settings.backlogTtlSeconds() > 0
@@ -248,11 +248,11 @@ public final class PsyncReplicas implements AutoCloseable {
                 .toList();
     }
 
-    private void checkLimits(PsyncReplica replica) {
+    private void disconnectIfSlowOrSilent(PsyncReplica replica) {
         var limit = config.get().outputLimit();
         long behind = replica.lagBytes();
         if ((limit.hardBytes() > 0 && behind > limit.hardBytes())
-                || replica.isTooSlow(behind, limit.softBytes(), limit.softSeconds())) {
+                || replica.isOverSoftLimit(behind, limit.softBytes(), limit.softSeconds())) {
             replica.disconnect("it is %d bytes behind, too much by client-output-buffer-limit".formatted(behind));
         } else if (replica.isSilentFor(config.get().timeoutSeconds())) {
             replica.disconnect("it does not respond");

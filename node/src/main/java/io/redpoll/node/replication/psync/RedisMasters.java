@@ -35,7 +35,7 @@ public final class RedisMasters implements AutoCloseable {
     private static final int ID_BYTES = 20;
 
     /// A server may claim to be a node, and still refuse UPGRADE. Each new link connects without a pause.
-    private static final long SWITCH_INTERVAL_NS_MIN = TimeUnit.SECONDS.toNanos(1);
+    private static final long PROTOCOL_SWITCH_INTERVAL_NS_MIN = TimeUnit.SECONDS.toNanos(1);
 
     /// Matches the part of an "unknown command" error that repeats the command's arguments, which are user data.
     private static final String ERROR_ARGUMENTS_REGEX = "(?s), with args beginning with.*";
@@ -53,7 +53,7 @@ public final class RedisMasters implements AutoCloseable {
     private final BooleanSupplier isMonitoredReplica;
     private final BiConsumer<MasterLink, Master> onProtocolSwitch;
 
-    private volatile long nextSwitchNs;
+    private volatile long nextProtocolSwitchNs;
     private @Nullable MasterStreamApplier applier;
     private long failedCommandCount;
 
@@ -89,7 +89,7 @@ public final class RedisMasters implements AutoCloseable {
         this.replicas = replicas;
         this.isMonitoredReplica = isMonitoredReplica;
         this.onProtocolSwitch = onProtocolSwitch;
-        this.nextSwitchNs = data.monotonicClock().nowNs();
+        this.nextProtocolSwitchNs = data.monotonicClock().nowNs();
     }
 
     /// Creates a link that resumes where the last link ended, if nothing was written or deleted here since.
@@ -106,7 +106,7 @@ public final class RedisMasters implements AutoCloseable {
 
     /// Switches a link from gRPC to PSYNC, because the master is a Redis server.
     public void switchToPsync(MasterLink link) {
-        var master = link.mayReplaceLocalData() ? link.master() : link.master().withoutDataReplacement();
+        var master = link.mayReplaceLocalData() ? link.master() : link.master().forbiddingDataReplacement();
         replaceLinkAsync(link, master.asRedisServer());
     }
 
@@ -116,13 +116,13 @@ public final class RedisMasters implements AutoCloseable {
     /// Does nothing within a second of the last switch, so the link must try again.
     void switchToGrpc(PsyncLink link, boolean hasKeys) {
         long nowNs = data.monotonicClock().nowNs();
-        if (nowNs - nextSwitchNs < 0) {
+        if (nowNs - nextProtocolSwitchNs < 0) {
             return;
         }
-        nextSwitchNs = nowNs + SWITCH_INTERVAL_NS_MIN;
+        nextProtocolSwitchNs = nowNs + PROTOCOL_SWITCH_INTERVAL_NS_MIN;
         var master = link.master();
         var node = Master.atAddress(master.host(), master.port());
-        replaceLinkAsync(link, master.mayReplaceData() || hasKeys ? node : node.withoutDataReplacement());
+        replaceLinkAsync(link, master.mayReplaceData() || hasKeys ? node : node.forbiddingDataReplacement());
     }
 
     /// On another thread, because stopping a link waits for the link's own thread.
@@ -135,7 +135,7 @@ public final class RedisMasters implements AutoCloseable {
         positionAtLinkStop = last;
         epochsAtLinkStop = data.journal().epochs();
         journalEndAtLinkStop = data.journal().end();
-        replicas.endAll("the master of this node changes");
+        replicas.disconnectAll("the master of this node changes");
     }
 
     /// The client that runs the master's commands. All links share it, one link at a time.
@@ -197,7 +197,7 @@ public final class RedisMasters implements AutoCloseable {
     }
 
     /// The port on which this node serves clients.
-    int port() {
+    int clientPort() {
         return clientPort;
     }
 

@@ -130,8 +130,8 @@ public final class SyncCommands implements Family {
                 case "capa" -> introduction.addCapability(value.toString());
                 case "rdb-only" -> introduction.setWantsOnlySnapshot(parseZeroOrOne(call, i + 1));
                 case "rdb-filter-only" -> applyRdbFilter(introduction, value.toString());
-                case "version" -> introduction.setValkey9OrLater(isValkey9(value));
-                case HAS_KEYS_OPTION -> requireKeys(call, i);
+                case "version" -> introduction.setValkey9OrLater(isValkey9OrLater(value));
+                case HAS_KEYS_OPTION -> requireNonEmptyKeyspace(call, i);
                 case "ack" -> {
                     handleAck(call, i);
                     return;
@@ -150,17 +150,17 @@ public final class SyncCommands implements Family {
     }
 
     /// If `rename-command` has hidden UPGRADE, this node replies like Redis, so that the replica stays with PSYNC.
-    private void requireKeys(Call call, int index) {
+    private void requireNonEmptyKeyspace(Call call, int index) {
         if (commands.get().find(UPGRADE) == null) {
             throw unrecognizedOptionError(call, index);
         }
-        if (data.state().is(ServingState.LOADING) || data.keyCount() == 0) {
+        if (data.servingState().hasRestriction(ServingState.LOADING) || data.keyCount() == 0) {
             throw CommandException.error(NO_KEYS_ERROR);
         }
     }
 
     /// Whether the replica is Valkey 9 or later. Only Valkey sends its version; Redis does not.
-    private static boolean isValkey9(Slice version) {
+    private static boolean isValkey9OrLater(Slice version) {
         var number = version.toString().split("\\.", 2)[0];
         return number.matches("[0-9]{1,4}") && Integer.parseInt(number) >= 9;
     }

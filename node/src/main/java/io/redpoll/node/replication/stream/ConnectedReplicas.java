@@ -27,7 +27,7 @@ public final class ConnectedReplicas {
     private final LongAdder partialSyncs = new LongAdder();
     private final LongAdder refusedPartialSyncs = new LongAdder();
     private final LongAdder droppedMessages = new LongAdder();
-    private final LongAccumulator formerReplicasPositionMax = new LongAccumulator(Math::max, 0);
+    private final LongAccumulator highestAckOfRemovedReplicas = new LongAccumulator(Math::max, 0);
     private volatile int messageBytesMax = DEFAULT_MESSAGE_BYTES;
 
     /// The most bytes of data in one message to a replica.
@@ -65,7 +65,7 @@ public final class ConnectedReplicas {
     }
 
     public void remove(Replica replica) {
-        formerReplicasPositionMax.accumulate(replica.receivedPosition());
+        highestAckOfRemovedReplicas.accumulate(replica.receivedPosition());
         replicas.remove(replica);
         if (replica instanceof GrpcReplica node) {
             quorum.remove(node.feed());
@@ -99,7 +99,7 @@ public final class ConnectedReplicas {
         return refusedPartialSyncs.sum();
     }
 
-    public void endAll(String reason) {
+    public void disconnectAll(String reason) {
         replicas.forEach(replica -> replica.disconnect(reason));
     }
 
@@ -127,7 +127,7 @@ public final class ConnectedReplicas {
 
     /// Whether at least one Redpoll node follows and could become the master. Redis servers that follow do not
     /// count.
-    public boolean isAnyNodeOnline() {
+    public boolean isAnyGrpcReplicaOnline() {
         return grpcReplicas().stream().anyMatch(GrpcReplica::isOnline);
     }
 
@@ -137,18 +137,18 @@ public final class ConnectedReplicas {
     }
 
     /// How many nodes follow and have room on their disks.
-    public long countNodesWithFreeDisk() {
+    public long countGrpcReplicasWithFreeDisk() {
         return grpcReplicas().stream()
                 .filter(replica -> replica.isOnline() && !replica.progress().isDiskFull())
                 .count();
     }
 
     /// Whether another node follows and has the journal up to a position.
-    public boolean hasAnyNodeReceived(long position) {
+    public boolean hasAnyGrpcReplicaReceived(long position) {
         return grpcReplicas().stream().anyMatch(replica -> hasReceived(replica, position));
     }
 
-    /// Like [#hasAnyNodeReceived(long)], for the nodes that an election could choose.
+    /// Like [#hasAnyGrpcReplicaReceived(long)], for the nodes that an election could choose.
     ///
     /// @param shardReplicaIds the IDs of all replicas of the shard
     /// @param isStrict whether replicas with `replica-priority 0` can win. Otherwise they count only if all have it
@@ -157,12 +157,12 @@ public final class ConnectedReplicas {
                 .filter(replica -> shardReplicaIds.contains(replica.nodeId()))
                 .toList();
         var excluded = listed.stream()
-                .filter(GrpcReplica::isNeverElected)
+                .filter(GrpcReplica::hasZeroPriority)
                 .map(GrpcReplica::nodeId)
                 .toList();
         boolean allCount = isStrict || excluded.containsAll(shardReplicaIds);
         return listed.stream()
-                .anyMatch(replica -> hasReceived(replica, position) && (allCount || !replica.isNeverElected()));
+                .anyMatch(replica -> hasReceived(replica, position) && (allCount || !replica.hasZeroPriority()));
     }
 
     private static boolean hasReceived(GrpcReplica replica, long position) {
@@ -183,12 +183,12 @@ public final class ConnectedReplicas {
     /// Whether any replica has confirmed the journal up to a position since [#beginEpoch()], even if it has
     /// disconnected: a replica that takes over closes its connection first.
     public boolean wasReceivedByAnyReplica(long position) {
-        return received(position) > 0 || formerReplicasPositionMax.get() >= position;
+        return received(position) > 0 || highestAckOfRemovedReplicas.get() >= position;
     }
 
     /// Called when this node becomes the master, possibly with another journal than before.
     public void beginEpoch() {
-        formerReplicasPositionMax.reset();
+        highestAckOfRemovedReplicas.reset();
     }
 
     /// How many replicas have the journal on disk up to a position.
@@ -207,7 +207,7 @@ public final class ConnectedReplicas {
     public int countInSync(int lagSecondsMax, long nowNs) {
         int count = 0;
         for (var replica : replicas) {
-            if (replica.isOnline() && (nowNs - replica.heardAtNs()) / NS_PER_SECOND <= lagSecondsMax) {
+            if (replica.isOnline() && (nowNs - replica.lastHeardAtNs()) / NS_PER_SECOND <= lagSecondsMax) {
                 count++;
             }
         }

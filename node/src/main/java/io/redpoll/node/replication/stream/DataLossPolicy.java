@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 /// reads, because it knows that its data differs from the master's. Safe for any thread.
 public final class DataLossPolicy {
     private static final Logger LOG = Logger.getLogger(DataLossPolicy.class.getName());
-    private static final String FILE_PREFIX = "before-resync-";
+    private static final String BACKUP_FILE_PREFIX = "before-resync-";
 
     private final LocalData data;
     private final Saver saver;
@@ -57,9 +57,9 @@ public final class DataLossPolicy {
     /// @param reason why data would be lost
     /// @param isStopped returns true to cancel the save
     /// @throws IOException if the data cannot be saved
-    public boolean tryAllowReplacement(Master master, String reason, BooleanSupplier isStopped)
+    public boolean tryAllowDataReplacement(Master master, String reason, BooleanSupplier isStopped)
             throws IOException, InterruptedException {
-        if (data.state().isClusterEnabled() || hasSentinels.getAsBoolean()) {
+        if (data.servingState().isClusterEnabled() || hasSentinels.getAsBoolean()) {
             refusesReads = false;
             return false;
         }
@@ -73,7 +73,7 @@ public final class DataLossPolicy {
         }
         Path file;
         try {
-            file = saver.saveCopy(FILE_PREFIX, isStopped);
+            file = saver.saveCopy(BACKUP_FILE_PREFIX, isStopped);
         } catch (IOException e) {
             refuseReads();
             throw new IOException(
@@ -94,14 +94,14 @@ public final class DataLossPolicy {
     /// @return false if there are no keys, if they are copies from a Redis master, or if this was tried before
     boolean backUpUnrelatedData(Master master, BooleanSupplier isStopped) throws InterruptedException {
         long keys = data.keyCount();
-        var position = data.position();
+        var position = data.journalPosition();
         boolean isCopyOfRedis =
-                MasterCheck.coordinatorOf(data.journal().epochs()).endsWith(EpochTables.FROM_REDIS_SUFFIX);
+                MasterCheck.lastEpochCoordinator(data.journal().epochs()).endsWith(EpochTables.FROM_REDIS_SUFFIX);
         if (keys == 0 || isCopyOfRedis || position.equals(lastBackupPosition)) {
             return false;
         }
         try {
-            var file = saver.replaceCopy(FILE_PREFIX, isStopped);
+            var file = saver.replaceCopy(BACKUP_FILE_PREFIX, isStopped);
             if (file == null) {
                 return true;
             }
@@ -121,7 +121,7 @@ public final class DataLossPolicy {
 
     private void refuseReads() {
         refusesReads = true;
-        data.state().restrict(ServingState.STALE);
+        data.servingState().addRestrictions(ServingState.STALE_REPLICA);
     }
 
     /// Whether the data here is known to differ from the master's.

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// moment. The old append-only file stays until the new one is complete. Safe for any thread.
 public final class DataReplacement {
     private static final Logger LOG = Logger.getLogger(DataReplacement.class.getName());
-    private static final long PERMIT_WAIT_MS = 50;
+    private static final long SNAPSHOT_PERMIT_WAIT_MS = 50;
     private static final long ROLLBACK_PERMIT_WAIT_MS = 200;
 
     private final LocalData data;
@@ -33,7 +33,7 @@ public final class DataReplacement {
     @FunctionalInterface
     public interface Loading {
         /// Returns the texts of the new libraries of functions.
-        List<byte[]> run() throws IOException;
+        List<byte[]> load() throws IOException;
     }
 
     public DataReplacement(
@@ -97,7 +97,7 @@ public final class DataReplacement {
     public boolean run(Keyspace newKeyspace, Runnable resetJournal, List<byte[]> libraries, BooleanSupplier isCancelled)
             throws InterruptedException {
         var replacementOfLibraries = prepareLibraries(libraries);
-        if (!acquireSnapshotPermit(PERMIT_WAIT_MS, isCancelled)) {
+        if (!acquireSnapshotPermit(SNAPSHOT_PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
         finishRewriteOrRelease(swapData(newKeyspace, resetJournal, replacementOfLibraries));
@@ -111,7 +111,7 @@ public final class DataReplacement {
     public boolean runAfterDeletion(
             Keyspace newKeyspace, Runnable resetJournal, Loading loading, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        if (!acquireSnapshotPermit(PERMIT_WAIT_MS, isCancelled)) {
+        if (!acquireSnapshotPermit(SNAPSHOT_PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
@@ -120,7 +120,7 @@ public final class DataReplacement {
         data.recovery().reloader().loadAfterDeletion(() -> {
             Runnable replacementOfLibraries;
             try {
-                replacementOfLibraries = prepareLibraries(loading.run());
+                replacementOfLibraries = prepareLibraries(loading.load());
             } catch (IOException | RuntimeException e) {
                 failure[0] = e;
                 newKeyspace.deleteAll();

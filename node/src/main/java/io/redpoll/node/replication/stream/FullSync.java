@@ -22,7 +22,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     private final DataReplacement replacement;
     private final BooleanSupplier isCancelled;
     private final long startPosition;
-    private final EpochTable history;
+    private final EpochTable epochHistory;
     private final ReassemblyBuffer buffer;
     private final MemoryThrottle throttle;
     private final Keyspace newKeyspace;
@@ -31,11 +31,11 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// Buffers the received commands on disk if there is no memory for old and new data together; otherwise null.
     private final @Nullable ReceivedCommands spillFile;
 
-    private boolean isInsideCommand;
+    private boolean hasPartialCommand;
     private boolean isApplierClosed;
 
     /// @param startPosition journal position of the snapshot
-    /// @param history the epochs before that position
+    /// @param epochHistory the epochs before that position
     /// @param buffer an empty buffer for the received parts
     /// @param memoryBytes how much memory the new data needs
     /// @param isCancelled checked while [#replaceData()] waits for other snapshots
@@ -44,7 +44,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
             Appliers appliers,
             DataReplacement replacement,
             long startPosition,
-            EpochTable history,
+            EpochTable epochHistory,
             ReassemblyBuffer buffer,
             long memoryBytes,
             BooleanSupplier isCancelled)
@@ -56,7 +56,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         this.replacement = replacement;
         this.isCancelled = isCancelled;
         this.startPosition = startPosition;
-        this.history = history;
+        this.epochHistory = epochHistory;
         this.buffer = buffer;
         this.throttle = new MemoryThrottle(MemoryCeiling.PROCESS, data.monotonicClock());
         this.spillFile = data.recovery().reloader().hasMemoryFor(memoryBytes)
@@ -70,8 +70,8 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// Applies the complete commands, and keeps an incomplete one at the end.
     @Override
     public void addChunk(ByteString commands, boolean more) throws IOException {
-        boolean begins = !isInsideCommand;
-        isInsideCommand = more;
+        boolean begins = !hasPartialCommand;
+        hasPartialCommand = more;
         if (spillFile != null) {
             if (begins) {
                 spillFile.begin();
@@ -93,7 +93,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
     /// Replaces the old data by the new. The old append-only file stays until the new one is complete.
     @Override
     public boolean replaceData() throws IOException, InterruptedException {
-        Runnable resetJournal = () -> data.journal().resetTo(startPosition, history);
+        Runnable resetJournal = () -> data.journal().resetTo(startPosition, epochHistory);
         if (spillFile == null) {
             closeApplier();
             return replacement.run(newKeyspace, resetJournal, applier.librarySources(), isCancelled);

@@ -41,7 +41,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     /// The connect timeout. It is short because, after a network failure, a new attempt succeeds at once, while an old
     /// attempt waits for the system to retransmit its first packet.
-    private static final int CONNECT_MS_MAX = 1_000;
+    private static final int CONNECT_TIMEOUT_MS = 1_000;
 
     /// The limit for a master's message. Parts of data are smaller; published messages are limited by the queue
     /// for a replica.
@@ -49,7 +49,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     /// The flow-control window, as large as gRPC would choose for a fast, distant master. It is fixed, because
     /// otherwise gRPC sends an additional PING for each message to measure the round-trip time.
-    private static final int WINDOW_BYTES = 8 << 20;
+    private static final int FLOW_CONTROL_WINDOW_BYTES = 8 << 20;
 
     private final LocalData data;
     private final ReplicaData replicaData;
@@ -59,7 +59,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     private final FeedReceiver receiver;
 
     /// Used only by the event loop.
-    private @Nullable Connections currentConnections;
+    private @Nullable Connections currentAttempt;
 
     private boolean isInvalidationScheduled;
 
@@ -148,17 +148,17 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     @Override
     public @Nullable ReplicationChain upstreamChain() {
-        return receiver.upstream();
+        return receiver.replicationChain();
     }
 
     @Override
-    public boolean isCaughtUp() {
-        return receiver.isCaughtUp();
+    public boolean hasCompleteCopy() {
+        return receiver.hasCompleteCopy();
     }
 
     @Override
     public boolean hasMasterData() {
-        return receiver.hasMasterData();
+        return receiver.hasSyncedWithMaster();
     }
 
     @Override
@@ -180,7 +180,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     }
 
     @Override
-    public long heardAtNs() {
+    public long lastHeardAtNs() {
         return receiver.lastHeardAtNs();
     }
 
@@ -200,7 +200,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
     }
 
     @Override
-    public void onDurable() {
+    public void onAofSynced() {
         try {
             if (!isAckQueued.getAndSet(true)) {
                 loop.execute(this::acknowledge);
@@ -217,20 +217,20 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
     @Override
     public void connect(Master master) {
-        currentConnections = new Connections(master);
+        currentAttempt = new Connections(master);
     }
 
     @Override
     public void send(ReplicaMessage message) {
-        if (currentConnections != null) {
-            currentConnections.send(message);
+        if (currentAttempt != null) {
+            currentAttempt.send(message);
         }
     }
 
     @Override
     public void disconnect() {
-        var ended = currentConnections;
-        currentConnections = null;
+        var ended = currentAttempt;
+        currentAttempt = null;
         if (ended != null) {
             ended.channels.forEach(ManagedChannel::shutdownNow);
         }
@@ -293,8 +293,8 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
                     .executor(GrpcLink.this::runOnLoop)
                     .disableRetry()
                     .maxInboundMessageSize(MESSAGE_BYTES_MAX)
-                    .flowControlWindow(WINDOW_BYTES)
-                    .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
+                    .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
+                    .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
                     .build());
             return ReplicationGrpc.newStub(channels.getLast());
         }
@@ -318,7 +318,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
                     + PeerErrors.describe(failure);
             if (PeerErrors.isNotRedpoll(failure)
                     && receiver.isMasterSetByOperator()
-                    && !data.state().isClusterEnabled()) {
+                    && !data.servingState().isClusterEnabled()) {
                 receiver.disconnect();
                 onMasterNeedsPsync.accept(GrpcLink.this);
             } else if (requestStream == null && PeerErrors.isMethodNotOffered(failure)) {
@@ -343,13 +343,13 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
                 call.setOnReadyHandler(Connections.this::sendAck);
             }
 
-            private boolean isCurrent() {
-                return currentConnections == Connections.this && !receiver.isStopped();
+            private boolean isCurrentAttempt() {
+                return currentAttempt == Connections.this && !receiver.isStopped();
             }
 
             @Override
             public void onNext(M message) {
-                if (isCurrent()) {
+                if (isCurrentAttempt()) {
                     onMessage.accept(message);
                 }
             }
@@ -357,9 +357,9 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             /// Continues in another task, because the call may still be opening.
             @Override
             public void onError(Throwable failure) {
-                if (isCurrent()) {
+                if (isCurrentAttempt()) {
                     loop.execute(() -> {
-                        if (isCurrent()) {
+                        if (isCurrentAttempt()) {
                             onFailure(failure);
                         }
                     });
@@ -368,7 +368,7 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
 
             @Override
             public void onCompleted() {
-                if (isCurrent()) {
+                if (isCurrentAttempt()) {
                     receiver.reconnect();
                 }
             }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// position); and the records that writers add to a snapshot (see [SnapshotSender]).
 public final class GrpcReplica implements Replica, Feed.Transport {
     private static final Logger LOG = Logger.getLogger(GrpcReplica.class.getName());
-    private static final long HEARTBEAT_NS = TimeUnit.SECONDS.toNanos(1);
+    private static final long HEARTBEAT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
     private static final int PUBLICATIONS_PER_TURN_MAX = 64;
 
     private final LocalData data;
@@ -40,7 +40,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     private final String host;
     private final ServerCallStreamObserver<MasterMessage> replicaStream;
     private final SingleThreadEventLoop loop;
-    private final Supplier<@Nullable ReplicationChain> upstream;
+    private final Supplier<@Nullable ReplicationChain> upstreamChain;
     private final Feed feed;
     private final Thread syncThread;
     private final Outbox publications;
@@ -62,13 +62,13 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     /// When [#wakePeriodically()] should run next.
     private volatile long nextWakeAtNs;
 
-    private volatile @Nullable Future<?> nextWake;
+    private volatile @Nullable Future<?> wakeTimer;
     private volatile boolean isClosed;
     private long timeoutNs;
 
     /// @param host address of the replica: the one that it announces, otherwise that of the connection
     /// @param loop the event loop of the connection
-    /// @param upstream the source of this node's journal; null while it is a replica that has lost its master
+    /// @param upstreamChain the source of this node's journal; null while it is a replica that has lost its master
     public GrpcReplica(
             LocalData data,
             SnapshotStarter snapshots,
@@ -78,7 +78,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
             String host,
             ServerCallStreamObserver<MasterMessage> replicaStream,
             SingleThreadEventLoop loop,
-            Supplier<@Nullable ReplicationChain> upstream) {
+            Supplier<@Nullable ReplicationChain> upstreamChain) {
         this.data = data;
         this.snapshots = snapshots;
         this.replicas = replicas;
@@ -86,16 +86,16 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         this.host = host;
         this.replicaStream = replicaStream;
         this.loop = loop;
-        this.upstream = upstream;
+        this.upstreamChain = upstreamChain;
         this.nextWakeAtNs = data.monotonicClock().nowNs();
         this.publications = new Outbox(replicas.droppedMessages());
-        var limits = new Feed.Limits(replicas.messageBytesMax(), HEARTBEAT_NS);
+        var limits = new Feed.Limits(replicas.messageBytesMax(), HEARTBEAT_INTERVAL_NS);
         this.feed = new Feed(
                 new Source(), this, data.journal(), replicas.quorum(), term, hello, limits, data.monotonicClock());
         this.syncThread = Thread.ofPlatform()
                 .name("feed " + host + ":" + hello.getPort())
                 .daemon()
-                .unstarted(this::synchronize);
+                .unstarted(this::runPartialOrFullSync);
     }
 
     /// Begins the resynchronization on a thread of its own.
@@ -115,7 +115,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     /// Whether it had `replica-priority 0` when it connected.
-    boolean isNeverElected() {
+    boolean hasZeroPriority() {
         return hello.getNeverElected();
     }
 
@@ -158,8 +158,8 @@ public final class GrpcReplica implements Replica, Feed.Transport {
     }
 
     @Override
-    public long heardAtNs() {
-        return progress().heardAtNs();
+    public long lastHeardAtNs() {
+        return progress().lastHeardAtNs();
     }
 
     @Override
@@ -209,7 +209,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         }
     }
 
-    private void synchronize() {
+    private void runPartialOrFullSync() {
         try {
             loop.execute(this::wakePeriodically);
             if (!tryPartialSync()) {
@@ -258,18 +258,18 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         if (!isClosed) {
             wake();
             long leftNs = isStreaming ? feed.timeUntilHeartbeatNs() : 0;
-            long delayNs = leftNs > 0 ? leftNs : HEARTBEAT_NS;
+            long delayNs = leftNs > 0 ? leftNs : HEARTBEAT_INTERVAL_NS;
             nextWakeAtNs = data.monotonicClock().nowNs() + delayNs;
-            nextWake = loop.schedule(this::wakePeriodically, delayNs, TimeUnit.NANOSECONDS);
+            wakeTimer = loop.schedule(this::wakePeriodically, delayNs, TimeUnit.NANOSECONDS);
         }
         if (isClosed) {
-            cancelWake();
+            cancelWakeTimer();
         }
     }
 
     /// The task would keep the replica's request in the heap, which is not charged any more.
-    private void cancelWake() {
-        var pending = nextWake;
+    private void cancelWakeTimer() {
+        var pending = wakeTimer;
         if (pending != null) {
             pending.cancel(false);
         }
@@ -320,7 +320,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
     private void close() {
         isClosed = true;
-        cancelWake();
+        cancelWakeTimer();
         publications.close();
         var last = feed.close();
         replicas.remove(this);
@@ -352,7 +352,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
         @Override
         public @Nullable ReplicationChain upstream() {
-            return upstream.get();
+            return upstreamChain.get();
         }
     }
 }

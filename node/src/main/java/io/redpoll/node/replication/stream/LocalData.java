@@ -12,9 +12,13 @@ import io.redpoll.proto.rpc.Position;
 ///
 /// @param monotonicClock for timeouts that concern other nodes
 public record LocalData(
-        ServingState state, Keyspace keyspace, Journal journal, Recovery recovery, MonotonicClock monotonicClock) {
+        ServingState servingState,
+        Keyspace keyspace,
+        Journal journal,
+        Recovery recovery,
+        MonotonicClock monotonicClock) {
     /// The position up to which this node has the journal.
-    public Position position() {
+    public Position journalPosition() {
         return EpochTables.endPosition(journal());
     }
 

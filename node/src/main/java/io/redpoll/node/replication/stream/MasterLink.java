@@ -27,7 +27,7 @@ public interface MasterLink {
     ReplicationChain upstreamChain();
 
     /// Whether this node has a complete copy of the master's data as of some moment, however long ago.
-    boolean isCaughtUp();
+    boolean hasCompleteCopy();
 
     /// Whether it has ever been connected to the master.
     boolean hasMasterData();
@@ -42,7 +42,7 @@ public interface MasterLink {
     /// Called when the master's data has arrived. From now on, this master may no longer replace newer data here.
     void onDataReplaced();
 
-    long heardAtNs();
+    long lastHeardAtNs();
 
     /// When the link went down. Valid only while it is down.
     long downSinceNs();
@@ -54,7 +54,7 @@ public interface MasterLink {
     long syncReceivedBytes();
 
     /// Called by the thread of the append-only file when more of it is on disk.
-    default void onDurable() {}
+    default void onAofSynced() {}
 
     /// The master's replication offset up to which this node has its writes.
     default long replicationOffset(Journal journal) {

@@ -24,7 +24,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
 
     private static final int RETAINED_CAPACITY_BYTES = 1 << 20;
 
-    private final ForcedReservation reservationForCopies = new ForcedReservation(MemoryCeiling.PROCESS);
+    private final ForcedReservation memoryReservationForCopies = new ForcedReservation(MemoryCeiling.PROCESS);
     private ByteBuf buffer = allocate();
 
     private static ByteBuf allocate() {
@@ -49,7 +49,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
                     "a record or command of more than %d bytes, the largest possible".formatted(BYTES_MAX));
         }
         if (size > RETAINED_CAPACITY_BYTES) {
-            reservationForCopies.growTo(2L * size); // in the journal and in the data
+            memoryReservationForCopies.growTo(2L * size); // in the journal and in the data
             LoadLimit.requireRoomForMasterData(size); // it is copied when the buffer grows, and when it is applied
         }
         buffer = GrowingBuffers.makeRoom(buffer, length);
@@ -72,7 +72,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
         if (left == 0) {
             clear();
         } else if (bytes > 0) {
-            reservationForCopies.close();
+            memoryReservationForCopies.close();
             Memory.move(address() + bytes, address(), left);
             buffer.writerIndex(left);
             if (left <= RETAINED_CAPACITY_BYTES && buffer.capacity() > 4 * RETAINED_CAPACITY_BYTES) {
@@ -84,7 +84,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
     }
 
     public void clear() {
-        reservationForCopies.close();
+        memoryReservationForCopies.close();
         if (buffer.capacity() > RETAINED_CAPACITY_BYTES) {
             buffer.release();
             buffer = allocate();
@@ -94,7 +94,7 @@ public final class ReassemblyBuffer implements AutoCloseable {
 
     @Override
     public void close() {
-        reservationForCopies.close();
+        memoryReservationForCopies.close();
         buffer.release();
     }
 }

@@ -14,20 +14,20 @@ import io.redpoll.proto.resp.RespReader;
 final class RecordCheck {
 
     private final int databaseCount;
-    private final CommandFinder finder;
+    private final CommandFinder commandFinder;
     private final RespReader reader = new RespReader(RespLimits.FROM_MASTER);
     private final Requests requests = new Requests();
     private final Slice argumentSlice = new Slice();
 
     RecordCheck(CommandTable table, int databaseCount) {
         this.databaseCount = databaseCount;
-        this.finder = new CommandFinder(table, true);
+        this.commandFinder = new CommandFinder(table, true);
     }
 
     /// @param frameAddress the address of a complete frame with commands
     /// @throws IllegalStateException if the record is refused
     void check(long frameAddress) {
-        requireDatabase(Frame.db(frameAddress));
+        requireValidDatabase(Frame.db(frameAddress));
         boolean isTransaction = (Frame.flags(frameAddress) & Frame.FLAG_TRANSACTION) != 0;
         long end = Frame.payloadAddress(frameAddress) + Frame.payloadLength(frameAddress);
         try {
@@ -49,7 +49,7 @@ final class RecordCheck {
     }
 
     private void checkCommand(boolean isTransaction) {
-        var command = finder.find(requests, 0);
+        var command = commandFinder.find(requests, 0);
         if (!command.isJournalled() || !command.acceptsArgumentCount(requests.argumentCount(0))) {
             throw new IllegalStateException(
                     "a record holds the unknown write '" + argument(0).prefixAsText(64) + "'");
@@ -62,7 +62,7 @@ final class RecordCheck {
             if (!isTransaction || database < 0) {
                 throw new IllegalStateException("a record holds an invalid SELECT");
             }
-            requireDatabase(database);
+            requireValidDatabase(database);
         }
     }
 
@@ -70,7 +70,7 @@ final class RecordCheck {
         return argumentSlice.point(requests.address(0, index), requests.length(0, index));
     }
 
-    private void requireDatabase(long database) {
+    private void requireValidDatabase(long database) {
         if (database >= databaseCount) {
             throw new IllegalStateException(
                     "it uses database %d, and there are %d here (databases)".formatted(database, databaseCount));

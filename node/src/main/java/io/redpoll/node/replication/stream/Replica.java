@@ -32,7 +32,7 @@ public interface Replica {
     /// The journal position up to which it has all records on disk.
     long durablePosition();
 
-    long heardAtNs();
+    long lastHeardAtNs();
 
     /// Disconnects it soon. If called several times, the first reason is logged.
     void disconnect(String reason);

@@ -74,12 +74,12 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
 
     @Override
     public boolean isDiskFull() {
-        return data.state().is(ServingState.DISK_FULL);
+        return data.servingState().hasRestriction(ServingState.DISK_FULL);
     }
 
     @Override
     public boolean allowsReplacement(Master master, String loss) throws IOException, InterruptedException {
-        return dataLossPolicy.tryAllowReplacement(master, loss, () -> isCancelled);
+        return dataLossPolicy.tryAllowDataReplacement(master, loss, () -> isCancelled);
     }
 
     @Override
@@ -111,16 +111,16 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
             throttle.awaitRoom(frames.getBytes().size());
             return;
         }
-        checkFrames(buffer.address(), buffer.size());
+        validateFrames(buffer.address(), buffer.size());
         throttle.awaitRoom(2L * buffer.size()); // for the journal and for the data
         LoadLimit.requireRoomForMasterData(2L * buffer.size());
         data.journal().requireEndsAt(offset);
-        applyAndAppend(offset);
+        applyAndAppendToJournal(offset);
     }
 
     /// Records that fail are kept, because a newer version may be able to apply them. But not under a memory limit, or
     /// if the heap was short: the commands that have not run may be too large for the next start.
-    private void applyAndAppend(long offset) {
+    private void applyAndAppendToJournal(long offset) {
         var limit = data.keyspace().loadLimit();
         snapshots.beginApplying();
         limit.beginReplication();
@@ -142,7 +142,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     /// Keeps records out of the journal with which the append-only file could not be loaded.
-    private void checkFrames(long address, int length) {
+    private void validateFrames(long address, int length) {
         Frame.requireWholeFrames(address, length);
         try {
             for (long frame = address; frame < address + length; frame += Frame.totalBytes(frame)) {
@@ -214,7 +214,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     @Override
     public void onLinkUp() {
         dataLossPolicy.reset();
-        data.state().liftRestrictions(ServingState.STALE);
+        data.servingState().liftRestrictions(ServingState.STALE_REPLICA);
     }
 
     @Override

@@ -16,14 +16,14 @@ import java.util.logging.Logger;
 record SnapshotSender(LocalData data, SnapshotStarter snapshots, Feed feed, GrpcReplica replica, long timeoutNs) {
     private static final Logger LOG = Logger.getLogger(SnapshotSender.class.getName());
     private static final int BATCH_BYTES = 256 << 10;
-    private static final long PERMIT_WAIT_MS = 100;
+    private static final long SNAPSHOT_PERMIT_WAIT_MS = 100;
     private static final long CHECK_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// Returns when the feed is online or has ended.
     ///
     /// @param onBegin run when no other snapshot is in the way
     void run(Runnable onBegin) throws InterruptedException {
-        while (!snapshots.tryAcquirePermit(PERMIT_WAIT_MS)) {
+        while (!snapshots.tryAcquirePermit(SNAPSHOT_PERMIT_WAIT_MS)) {
             if (feed.hasEnded()) {
                 return;
             }

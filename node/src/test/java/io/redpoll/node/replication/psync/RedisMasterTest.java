@@ -225,7 +225,7 @@ class RedisMasterTest {
 
     @Test
     @Rotates
-    void masterMayStartLater() throws Exception {
+    void replicaConnectsToAMasterThatStartsLater() throws Exception {
         int port = Ports.take();
         var ours = peer(opened(TestServers.start("--replicaof", "127.0.0.1 " + port)));
         Await.until("nobody is there", () -> ours.ask("PING").equals("+PONG"));
@@ -242,7 +242,7 @@ class RedisMasterTest {
     }
 
     @Test
-    void passwordsAreSent() throws IOException {
+    void replicaAuthenticatesWithItsPassword() throws IOException {
         var redis = redis("--requirepass", "secret");
         redis.ask("AUTH secret");
         redis.ask("ACL SETUSER replica on >other +psync +replconf +ping");

@@ -105,7 +105,7 @@ class RedisStreamTest {
     }
 
     @Test
-    void claimThatRepeatsForceReachesTheJournal() throws IOException {
+    void xclaimWithARepeatedForceOptionIsJournalled() throws IOException {
         var link = master.nextLink().sendEmptyFile();
         link.send(command("XADD s 1-1 f v") + command("XGROUP CREATE s g 0") + command("INCR last"));
         awaitReply("$1", "GET last");
@@ -133,7 +133,7 @@ class RedisStreamTest {
 
     /// A Redis replica passes on the stream of its master, so no SELECT follows its file.
     @Test
-    void streamBeginsInTheDatabaseThatTheFileNames() throws IOException {
+    void streamStartsInTheDatabaseNamedInTheRdbFile() throws IOException {
         var auxiliaryField = "\u00fa\u000erepl-stream-db\u00c0\u0003";
         master.nextLink().sendFile(auxiliaryField).send(command("SET key 1"));
 

@@ -368,7 +368,7 @@ class SyncCommandsTest {
 
     @Test
     @Needs(TIME)
-    void idleStreamHasPings() throws IOException {
+    void masterSendsPingsOnAnIdleStream() throws IOException {
         var replica = replica(node("--repl-ping-replica-period", "1")).sync();
         expect(replica, "PING", "PING");
     }
