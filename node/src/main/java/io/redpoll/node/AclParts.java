@@ -24,7 +24,7 @@ final class AclParts {
                 accounts.users(),
                 core.commands());
         accounts.users().setChangeListener(peers.server::endCallsWithRevokedRights);
-        userChanges = accounts.changes(
+        userChanges = accounts.newUserChanges(
                 clients.sessions,
                 clients.channels,
                 cluster == null ? UserChanges.Cluster.NONE : cluster.userChangePublisher(peerRights));

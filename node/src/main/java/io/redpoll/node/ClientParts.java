@@ -20,6 +20,6 @@ final class ClientParts {
         accounts = new UserAccounts(config, storage.dataDirectory, clock);
         limits = new ConfiguredLimits(config, storage.keyspaceConfig, accounts.users());
         sessions = new Sessions(limits);
-        channels = new Channels(limits::subscriberBytesMax);
+        channels = new Channels(limits::subscriberOutputBytesMax);
     }
 }

@@ -63,7 +63,7 @@ final class ClusterParts implements AutoCloseable {
     private final Bus bus;
 
     /// Separate from the timer's thread, because a change of role that follows from a new map may wait for the disk.
-    private final ScheduledExecutorService mapThread = Executors.newSingleThreadScheduledExecutor(
+    private final ScheduledExecutorService mapChangeExecutor = Executors.newSingleThreadScheduledExecutor(
             Thread.ofPlatform().name("map").daemon().factory());
 
     ClusterParts(
@@ -80,11 +80,22 @@ final class ClusterParts implements AutoCloseable {
         var journal = core.journal();
         var clock = core.clock();
         var peers = peerParts.channels;
-        var member = replication.member;
+        var member = replication.shardMember;
         controlLink = new ControlLink(
-                state, replication.announcedNode, ClusterConfig.of(config).sentinels(), peers, directory, mapThread);
+                state,
+                replication.ownNodeEntry,
+                ClusterConfig.of(config).sentinels(),
+                peers,
+                directory,
+                mapChangeExecutor);
         var sentinels = new SentinelHosting(
-                controlLink, directory, peerParts.server, peers, peerParts.tls, MonotonicClock.SYSTEM, mapThread);
+                controlLink,
+                directory,
+                peerParts.server,
+                peers,
+                peerParts.tls,
+                MonotonicClock.SYSTEM,
+                mapChangeExecutor);
         keyspace.exemptSlotsFromRemoval(slot -> state.slotMap().stateOf(slot) == SlotState.IMPORTING_ATOMICALLY);
         staleKeyCleaner = new StaleKeyCleaner(state, keyspace, dispatch.internalClients);
         slotReceiver = new SlotReceiver(
@@ -194,7 +205,7 @@ final class ClusterParts implements AutoCloseable {
     /// @param otherKeysError the error message to return if other keys remain
     /// @return null if the node is empty now, otherwise an error message
     @Nullable
-    String deleteOldCopies(String otherKeysError) {
+    String deleteKeysOfMovedSlots(String otherKeysError) {
         return returningSlotGuard.deleteAllLocalStaleKeys(otherKeysError);
     }
 
@@ -226,13 +237,13 @@ final class ClusterParts implements AutoCloseable {
             }
 
             @Override
-            public boolean wouldKeepNodeLogin(List<String> lines) {
+            public boolean wouldNodesStillAuthenticate(List<String> lines) {
                 return rights.wouldNodesStillAuthenticate(lines, ClusterConfig.peerLogin(config));
             }
         };
     }
 
-    /// Closes the connections. Tasks that are already on the map thread continue until [#stopMapThread()].
+    /// Closes the connections. Tasks that are already on the map thread continue until [#stopMapChangeExecutor()].
     @Override
     public void close() {
         meetService.close();
@@ -241,7 +252,7 @@ final class ClusterParts implements AutoCloseable {
         bus.close();
     }
 
-    void stopMapThread() {
-        mapThread.shutdownNow();
+    void stopMapChangeExecutor() {
+        mapChangeExecutor.shutdownNow();
     }
 }

@@ -12,25 +12,25 @@ import java.util.function.LongSupplier;
 final class DerivedMemoryLimit implements LongSupplier {
     private final long maxmemoryBytes;
     private final LongSupplier dataBytes;
-    private final BooleanSupplier acceptsAllData;
-    private long acceptedBytes;
+    private final BooleanSupplier isLoadingOrReplica;
+    private long acceptedDataBytes;
 
     /// Whether all data was accepted at the last call. It may have grown after that call.
-    private boolean wasAccepting = true;
+    private boolean wasLoadingOrReplica = true;
 
-    /// @param acceptsAllData whether the node loads its files, or is a replica
-    DerivedMemoryLimit(long maxmemoryBytes, LongSupplier dataBytes, BooleanSupplier acceptsAllData) {
+    /// @param isLoadingOrReplica whether the node loads its files, or is a replica
+    DerivedMemoryLimit(long maxmemoryBytes, LongSupplier dataBytes, BooleanSupplier isLoadingOrReplica) {
         this.maxmemoryBytes = maxmemoryBytes;
         this.dataBytes = dataBytes;
-        this.acceptsAllData = acceptsAllData;
+        this.isLoadingOrReplica = isLoadingOrReplica;
     }
 
     @Override
     public long getAsLong() {
-        boolean isAccepting = acceptsAllData.getAsBoolean();
+        boolean isAccepting = isLoadingOrReplica.getAsBoolean();
         long bytes = dataBytes.getAsLong();
-        acceptedBytes = isAccepting || wasAccepting ? bytes : Math.min(acceptedBytes, bytes);
-        wasAccepting = isAccepting;
-        return ProcessMemoryLimit.ofProcess().effectiveLimitBytes(maxmemoryBytes, acceptedBytes);
+        acceptedDataBytes = isAccepting || wasLoadingOrReplica ? bytes : Math.min(acceptedDataBytes, bytes);
+        wasLoadingOrReplica = isAccepting;
+        return ProcessMemoryLimit.ofProcess().effectiveLimitBytes(maxmemoryBytes, acceptedDataBytes);
     }
 }

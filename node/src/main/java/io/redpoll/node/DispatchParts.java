@@ -52,7 +52,7 @@ final class DispatchParts implements AutoCloseable {
                 observers.keyWaits,
                 observers.keyspaceObservers,
                 clients.accounts.auditLog(),
-                clients.limits::subscriberBytesMax);
+                clients.limits::subscriberOutputBytesMax);
     }
 
     /// @param commands not called before the first command runs, because some commands need these parts

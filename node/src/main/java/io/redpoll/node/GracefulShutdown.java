@@ -31,10 +31,10 @@ final class GracefulShutdown implements Shutdown {
     private static final long PAUSE_END_WAIT_SECONDS = 1;
 
     /// Docker kills a process after 10 s.
-    private static final long CLOSE_SECONDS_MAX = 7;
+    private static final long CLOSE_TIMEOUT_SECONDS = 7;
 
     private final ServingState state;
-    private final ShutdownRewrite firstRewrite;
+    private final ShutdownRewrite initialAofRewrite;
     private final ShutdownFailover failover;
     private final Pauses pauses;
     private final ShutdownCatchUp replicaCatchUp;
@@ -58,7 +58,7 @@ final class GracefulShutdown implements Shutdown {
 
     GracefulShutdown(
             ServingState state,
-            ShutdownRewrite firstRewrite,
+            ShutdownRewrite initialAofRewrite,
             ShutdownFailover failover,
             Pauses pauses,
             ShutdownCatchUp replicaCatchUp,
@@ -66,7 +66,7 @@ final class GracefulShutdown implements Shutdown {
             SlotLocks locks,
             Node node) {
         this.state = state;
-        this.firstRewrite = firstRewrite;
+        this.initialAofRewrite = initialAofRewrite;
         this.failover = failover;
         this.pauses = pauses;
         this.replicaCatchUp = replicaCatchUp;
@@ -109,7 +109,7 @@ final class GracefulShutdown implements Shutdown {
         mayGiveUpSaving |= force || saving == Saving.NO;
         isNoSaveRequested |= saving == Saving.NO;
         if (force) {
-            firstRewrite.skipWait();
+            initialAofRewrite.skipWait();
         }
         if (failureCallbacks.size() == 1) {
             // Signal handlers run on daemon threads, and a new thread inherits that. The process would then end with
@@ -136,7 +136,7 @@ final class GracefulShutdown implements Shutdown {
 
     /// Returns whether the process may end.
     private boolean prepareToExit(Saving saving, boolean now, boolean force) {
-        if (!awaitFirstRewrite(force) || !leaveShard(now)) {
+        if (!awaitInitialAofRewrite(force) || !failOverOrAwaitReplicas(now)) {
             return false;
         }
         if (saving == Saving.YES || (saving == Saving.AS_CONFIGURED && saver.savesAutomatically())) {
@@ -162,7 +162,7 @@ final class GracefulShutdown implements Shutdown {
     private boolean awaitPreparation(CompletableFuture<Boolean> prepared) {
         var unlocked = CompletableFuture.runAsync(locks::awaitAllCurrentHolders, newThreadExecutor("pausing"));
         while (!prepared.thenApply(_ -> true)
-                .completeOnTimeout(false, CLOSE_SECONDS_MAX, TimeUnit.SECONDS)
+                .completeOnTimeout(false, CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .join()) {
             if (isSaving && isNoSaveRequested) {
                 LOG.log(Level.WARNING, "Exiting without the final snapshot, which is not complete yet");
@@ -190,7 +190,7 @@ final class GracefulShutdown implements Shutdown {
     private void closeNode() {
         var closed = CompletableFuture.runAsync(node::close, newThreadExecutor("closing"));
         try {
-            closed.get(CLOSE_SECONDS_MAX, TimeUnit.SECONDS);
+            closed.get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         } catch (TimeoutException | ExecutionException | InterruptedException e) {
             LOG.log(
                     Level.WARNING,
@@ -214,12 +214,12 @@ final class GracefulShutdown implements Shutdown {
 
     @Override
     public boolean abort() {
-        return firstRewrite.abortWait() || failover.abort() || replicaCatchUp.abort();
+        return initialAofRewrite.abortWait() || failover.abort() || replicaCatchUp.abort();
     }
 
-    private boolean awaitFirstRewrite(boolean force) {
+    private boolean awaitInitialAofRewrite(boolean force) {
         try {
-            return firstRewrite.awaitCompleteFile(force);
+            return initialAofRewrite.awaitCompleteFile(force);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return true;
@@ -230,7 +230,7 @@ final class GracefulShutdown implements Shutdown {
     ///
     /// @param now true to skip waiting for replicas
     /// @return false if the shutdown was aborted
-    private boolean leaveShard(boolean now) {
+    private boolean failOverOrAwaitReplicas(boolean now) {
         try {
             return switch (failover.run(now)) {
                 case DONE -> {

@@ -32,7 +32,7 @@ final class InfoParts {
     final NodeHelloInfo helloInfo;
     final MemoryFacts memoryFacts;
     final StatsSection statsSection;
-    final Info sections;
+    final Info infoSections;
 
     /// @param cluster null if cluster mode is off
     /// @param server not called before the first command runs, because the server is created last
@@ -66,7 +66,7 @@ final class InfoParts {
                         member.replicas().partialSyncs(),
                         member.replicas().refusedPartialSyncs()),
                 maintenance.defragmenter::statistics);
-        sections = new Info(List.<InfoSection>of(
+        infoSections = new Info(List.<InfoSection>of(
                 new ServerSection(
                         core.clock(),
                         helloInfo,

@@ -64,9 +64,9 @@ public final class Main {
             var config = NodeDirectives.read(words, new String(input, StandardCharsets.UTF_8), System.getenv());
             var systemd = ServiceManager.of(ProcessConfig.of(config).supervisionMode());
             if (!ProcessConfig.of(config).isDaemon() || systemd.isNotifyingSystemd()) {
-                run(config, systemd);
+                runNode(config, systemd);
             } else if (Daemon.isBackgroundProcess()) {
-                run(config, systemd);
+                runNode(config, systemd);
                 Daemon.reportReady();
             } else {
                 System.exit(Daemon.startInBackground(input));
@@ -87,7 +87,7 @@ public final class Main {
         System.exit(1);
     }
 
-    private static void run(Config config, ServiceManager systemd) throws IOException {
+    private static void runNode(Config config, ServiceManager systemd) throws IOException {
         var settings = ProcessConfig.of(config);
         var role = new AtomicReference<Supplier<Character>>(() -> RedisLogFormatter.ROLE_STARTING);
         Supplier<Character> roleNow = () -> role.get().get();
@@ -98,7 +98,7 @@ public final class Main {
             RedisLogFormatter.replaceFormatter(newLogFormatter(roleNow, next));
         });
         logStart(config);
-        char first = isReplica(config) ? RedisLogFormatter.ROLE_REPLICA : RedisLogFormatter.ROLE_MASTER;
+        char first = isConfiguredAsReplica(config) ? RedisLogFormatter.ROLE_REPLICA : RedisLogFormatter.ROLE_MASTER;
         role.set(() -> first);
         if (ServiceManager.isSupervisorMissing(settings.supervisionMode())) {
             LOG.log(
@@ -123,14 +123,14 @@ public final class Main {
         node.gracefulShutdown().onCommittedToExit(systemd::reportStopping);
         handleSignals(node.gracefulShutdown(), config);
         if (!settings.pidFile().isEmpty()) {
-            writePid(Path.of(settings.pidFile()));
+            writePidFile(Path.of(settings.pidFile()));
         }
         HeapCleaner.start();
         node.start();
-        role.set(node::role);
+        role.set(node::roleLetter);
         // The temporary result of a read looks like data, and must not raise its own limit.
         acceptsAllData.set(
-                () -> node.role() == RedisLogFormatter.ROLE_REPLICA && !CommandMemory.isAnyLargeResultHeld());
+                () -> node.roleLetter() == RedisLogFormatter.ROLE_REPLICA && !CommandMemory.isAnyLargeResultHeld());
         systemd.reportReady("Ready to accept connections");
     }
 
@@ -156,28 +156,28 @@ public final class Main {
                         : "Configuration loaded");
     }
 
-    private static boolean isReplica(Config config) {
+    private static boolean isConfiguredAsReplica(Config config) {
         return ReplicationConfig.of(config).master().isPresent()
                 || ClusterConfig.of(config).isEnabled();
     }
 
     /// As in Redis: a second SIGINT ends the process at once, and SIGHUP does nothing.
     private static void handleSignals(GracefulShutdown shutdown, Config config) {
-        Signals.handle(
+        Signals.registerHandler(
                 "TERM",
                 () -> shutdown.onSignal("SIGTERM", ProcessConfig.of(config).sigtermFlags()));
-        Signals.handle("INT", () -> {
+        Signals.registerHandler("INT", () -> {
             if (shutdown.isInProgress()) {
                 LOG.log(Level.WARNING, "Received a second SIGINT: exiting now, without saving");
                 Runtime.getRuntime().halt(1);
             }
             shutdown.onSignal("SIGINT", ProcessConfig.of(config).sigintFlags());
         });
-        Signals.handle("HUP", () -> {});
+        Signals.registerHandler("HUP", () -> {});
     }
 
     /// Writes the pid file. A failure is only logged, because the server is useful without the file.
-    private static void writePid(Path file) {
+    private static void writePidFile(Path file) {
         try {
             Files.writeString(file, ProcessHandle.current().pid() + "\n");
             file.toFile().deleteOnExit();

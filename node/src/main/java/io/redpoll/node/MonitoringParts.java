@@ -39,7 +39,7 @@ final class MonitoringParts implements AutoCloseable {
     /// Opens the HTTP port, which also answers while the data is loading.
     ///
     /// @return false if `metrics-port` is 0, or if another process uses the port
-    boolean listen() throws IOException {
+    boolean openHttpPort() throws IOException {
         var metricsConfig = MetricsConfig.of(config);
         if (metricsConfig.port() == 0) {
             return false;

@@ -106,7 +106,7 @@ public final class Node implements AutoCloseable {
         maintenance = new MaintenanceParts(core, storage, observers, dispatch, () -> server().releaseAllCachedBlocks());
         replication =
                 new ReplicationParts(core, peers, storage, clients, observers, dispatch, persistence, maintenance);
-        shardMember = replication.member;
+        shardMember = replication.shardMember;
         cluster = state.isClusterEnabled()
                 ? new ClusterParts(core, peers, directory, observers.keyWaits, dispatch, replication)
                 : null;
@@ -128,7 +128,7 @@ public final class Node implements AutoCloseable {
                 this::server);
         var metrics = new NodeMetrics(
                 state, shardMember, storage.journal, persistence.recovery(), dispatch.commandLogs.slowLog, loopWatch);
-        monitoring = new MonitoringParts(core, info.sections, health, metrics);
+        monitoring = new MonitoringParts(core, info.infoSections, health, metrics);
 
         var acl = new AclParts(core, peers, clients, cluster);
         commands = NodeCommands.createTable(
@@ -199,15 +199,15 @@ public final class Node implements AutoCloseable {
         }
         shardMember.prepareInitialRole();
         server.listen(serverConfig);
-        config.addRewriteCheck(next -> server.requireKnownBindings(ServerConfig.of(next), serverConfig));
+        config.addRewriteCheck(next -> server.requireBindingsKnownToWork(ServerConfig.of(next), serverConfig));
         config.addRewriteCheck(next -> TlsDirectives.requireValidAfterRestart(next, peers.tls));
         if (state.isClusterEnabled()) {
             var external = ExternalAccessConfig.of(config);
             server.listenExternal(
                     serverConfig.bindAddresses(), external.port(), external.tlsPort(), serverConfig.tcpBacklog());
         }
-        config.subscribe(ServerConfig::of, this::move);
-        if (monitoring.listen()) {
+        config.subscribe(ServerConfig::of, this::rebindServer);
+        if (monitoring.openHttpPort()) {
             periodicTasks.nonBlockingTasks.add(loopWatch::submitProbes);
         }
         LOG.log(Level.INFO, "Running mode={0}, port={1}.", new Object[] {
@@ -215,7 +215,7 @@ public final class Node implements AutoCloseable {
         });
         LOG.log(Level.INFO, "Server initialized");
 
-        shardMember.start(persistence.recovery().start(maintenance.defragmenter::compactIfShortOfMemory));
+        shardMember.start(persistence.recovery().recoverAtStartup(maintenance.defragmenter::compactIfShortOfMemory));
         persistence.reserveDiskSpace();
         maintenance.expirer.start();
         maintenance.defragmenter.start();
@@ -239,7 +239,7 @@ public final class Node implements AutoCloseable {
 
     private List<BindableService> peerServices() {
         var services = new ArrayList<BindableService>(shardMember.createGrpcServices(
-                this::applyMap,
+                this::applyClusterMap,
                 cluster == null ? null : cluster.slotOwnership(),
                 cluster == null ? null : cluster.controlLink()));
         services.add(new BackupService(shardMember, persistence.saver(), core.clock()));
@@ -260,14 +260,14 @@ public final class Node implements AutoCloseable {
     }
 
     /// Listens on the new addresses and ports. In a cluster, the other nodes know this node by its port.
-    private void move(ServerConfig newConfig) throws ConfigException {
-        if (state.isClusterEnabled() && !server.listensAt(newConfig)) {
+    private void rebindServer(ServerConfig newConfig) throws ConfigException {
+        if (state.isClusterEnabled() && !server.listensOnPortsOf(newConfig)) {
             throw new ConfigException("port", "the port of a node in a cluster cannot change while it runs");
         }
-        server.move(newConfig);
+        server.rebind(newConfig);
     }
 
-    private void applyMap(ClusterMap map) {
+    private void applyClusterMap(ClusterMap map) {
         if (cluster != null) {
             cluster.controlLink().applyMapAndWait(map);
         }
@@ -284,7 +284,7 @@ public final class Node implements AutoCloseable {
     }
 
     /// M for a master, S for a replica, as in log lines.
-    public char role() {
+    public char roleLetter() {
         return shardMember.isMaster() ? RedisLogFormatter.ROLE_MASTER : RedisLogFormatter.ROLE_REPLICA;
     }
 
@@ -333,7 +333,7 @@ public final class Node implements AutoCloseable {
         shardMember.close();
         maintenance.expirer.close();
         if (cluster != null) {
-            cluster.stopMapThread();
+            cluster.stopMapChangeExecutor();
         }
         replication.migrator.close();
         peers.tls.close();

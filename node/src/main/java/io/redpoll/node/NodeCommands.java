@@ -80,7 +80,7 @@ final class NodeCommands {
                 new TransactionCommands(),
                 new PubSubCommands(clients.channels, cluster == null ? replication.broadcast : cluster.bus()),
                 new TrackingCommands(observers.tracking, clients.sessions),
-                new ClusterCommands(state, replication.announcedNode, keyspace, core.journal()::end),
+                new ClusterCommands(state, replication.ownNodeEntry, keyspace, core.journal()::end),
                 new ConnectionCommands(
                         users,
                         session -> {
@@ -95,7 +95,7 @@ final class NodeCommands {
                 new AclCommands(users, clients.accounts.aclLog(), acl.userChanges, core.commands()),
                 new ClientPauseCommands(dispatch.pauses, MonotonicClock.SYSTEM, core.timer()),
                 new ModuleCommands(),
-                new ServerCommands(info.sections, keyspace, core.clock(), shutdown),
+                new ServerCommands(info.infoSections, keyspace, core.clock(), shutdown),
                 new CommandCommands(core.commands()),
                 new LolwutCommands("Redpoll " + Version.VERSION + ", Redis ver. " + Version.REDIS_VERSION),
                 new MonitorCommands(dispatch.monitors),
@@ -112,20 +112,20 @@ final class NodeCommands {
                         persistence.createReload()),
                 new ConfigCommands(config, core.counters()::reset),
                 new MigrateCommands(replication.migrator, state::masterGeneration)));
-        families.addAll(replication.member.createCommands(
+        families.addAll(replication.shardMember.createCommands(
                 core.commands(),
                 master -> ReplicationConfig.storeCurrentMaster(config, () -> master),
                 cluster == null ? null : cluster.controlLink(),
-                cluster == null ? otherKeys -> null : cluster::deleteOldCopies));
+                cluster == null ? otherKeys -> null : cluster::deleteKeysOfMovedSlots));
         families.addAll(persistence.createCommandFamilies());
         families.addAll(scripting.commandFamilies());
         if (cluster != null) {
             families.addAll(cluster.createCommandFamilies());
         }
-        return tableWithRenames(families, config);
+        return createTableWithRenames(families, config);
     }
 
-    private static CommandTable tableWithRenames(List<Family> families, Config config) throws IOException {
+    private static CommandTable createTableWithRenames(List<Family> families, Config config) throws IOException {
         try {
             return CommandTable.of(families, RenamedCommands.of(config).newNames());
         } catch (IllegalArgumentException e) {

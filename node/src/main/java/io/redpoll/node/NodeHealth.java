@@ -13,13 +13,13 @@ import java.util.List;
 /// failure of one node would then restart healthy ones.
 final class NodeHealth {
     private final ServingState state;
-    private final ShardMember member;
+    private final ShardMember shardMember;
     private final GracefulShutdown shutdown;
     private final LoopWatch loopWatch;
 
-    NodeHealth(ServingState state, ShardMember member, GracefulShutdown shutdown, LoopWatch loopWatch) {
+    NodeHealth(ServingState state, ShardMember shardMember, GracefulShutdown shutdown, LoopWatch loopWatch) {
         this.state = state;
-        this.member = member;
+        this.shardMember = shardMember;
         this.shutdown = shutdown;
         this.loopWatch = loopWatch;
     }
@@ -51,7 +51,7 @@ final class NodeHealth {
                 obstacles.add("the sentinels consider the node down");
             }
         }
-        if (!member.hasRecentData()) {
+        if (!shardMember.hasRecentData()) {
             obstacles.add("a replica without its master");
         }
         return obstacles;
@@ -65,11 +65,11 @@ final class NodeHealth {
         if (state.hasRestriction(ServingState.LOADING)) {
             return List.of("the data is being loaded");
         }
-        return member.isMaster() ? List.of() : List.of("a replica");
+        return shardMember.isMaster() ? List.of() : List.of("a replica");
     }
 
     /// Reasons not to send reads for replicas here; empty if there are none.
     List<String> reasonsNotReplica() {
-        return member.isMaster() ? List.of("the master") : reasonsNotReady();
+        return shardMember.isMaster() ? List.of("the master") : reasonsNotReady();
     }
 }

@@ -16,7 +16,7 @@ final class NodeMetrics implements MultiCollector {
     private static final double NS_PER_SECOND = 1e9;
 
     private final ServingState state;
-    private final ShardMember member;
+    private final ShardMember shardMember;
     private final Journal journal;
     private final Recovery recovery;
     private final CommandLog slowLog;
@@ -24,13 +24,13 @@ final class NodeMetrics implements MultiCollector {
 
     NodeMetrics(
             ServingState state,
-            ShardMember member,
+            ShardMember shardMember,
             Journal journal,
             Recovery recovery,
             CommandLog slowLog,
             LoopWatch loopWatch) {
         this.state = state;
-        this.member = member;
+        this.shardMember = shardMember;
         this.journal = journal;
         this.recovery = recovery;
         this.slowLog = slowLog;
@@ -48,7 +48,7 @@ final class NodeMetrics implements MultiCollector {
         scrape.add(
                 "redpoll_journal_unsynced_bytes",
                 "Bytes of writes that are not on the disk yet; 0 without an append-only file.",
-                recovery.appendOnlyFile().isAppendOnly()
+                recovery.appendOnlyFile().isEnabled()
                         ? Math.max(0, journal.end() - journal.file().durable())
                         : 0);
         scrape.add(
@@ -61,12 +61,12 @@ final class NodeMetrics implements MultiCollector {
 
     private void addShardMetrics(Scrape scrape) {
         var own = state.slotMap().shardOfNode(state.slotMap().ownNodeId());
-        boolean isMaster = member.isMaster();
+        boolean isMaster = shardMember.isMaster();
         var labels = new String[] {
-            "shard", own == null ? "" : own.getName(), "shard_id", own == null ? member.shardId() : own.getId()
+            "shard", own == null ? "" : own.getName(), "shard_id", own == null ? shardMember.shardId() : own.getId()
         };
         scrape.add("redpoll_leads", "Whether this node is the master of its shard.", isMaster, labels);
-        int expected = own == null ? member.minReplicasToWrite() : own.getReplicasCount();
+        int expected = own == null ? shardMember.minReplicasToWrite() : own.getReplicasCount();
         scrape.add(
                 "redpoll_replicas_expected",
                 "Replicas that this master should have: from the cluster map, or else min-replicas-to-write.",
@@ -75,7 +75,7 @@ final class NodeMetrics implements MultiCollector {
         scrape.add(
                 "redpoll_replicas_in_sync",
                 "Replicas that have all data of this master and keep up.",
-                isMaster ? member.replicasInSync() : 0,
+                isMaster ? shardMember.replicasInSync() : 0,
                 labels);
     }
 

@@ -29,13 +29,13 @@ final class PeriodicParts implements AutoCloseable {
             @Nullable ClusterParts cluster,
             InfoParts info,
             AclParts acl) {
-        var member = replication.member;
+        var member = replication.shardMember;
         var control = cluster == null ? null : cluster.controlLink();
         LongSupplier operations = () -> core.counters().sumOverLoops(loop -> loop.processedCommands)
                 + core.keyspace().changeCount();
         blockingTasks = new PeriodicTasks(blockingTimer, operations);
         blockingTasks.add(persistence.rewriter()::requestIfDue);
-        blockingTasks.add(persistence.saver()::beginIfDue);
+        blockingTasks.add(persistence.saver()::startBackgroundSaveIfDue);
         blockingTasks.add(persistence.diskSpace()::measureIfDue);
         blockingTasks.add(member::tick);
         blockingTasks.add(new FullDiskFailover(member, control, peers.sentinels)::tick);

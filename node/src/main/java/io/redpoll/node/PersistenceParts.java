@@ -99,14 +99,14 @@ final class PersistenceParts implements AutoCloseable {
                 state,
                 recovery.missingWrites()::isDataLost);
         diskSpace = new DiskSpace(() -> JournalDirectives.of(config).directory(), MonotonicClock.SYSTEM);
-        config.subscribe(SnapshotConfig::of, next -> saver.updateWriteRestriction());
+        config.subscribe(SnapshotConfig::of, next -> saver.updateWriteRefusal());
         config.subscribe(JournalDirectives::of, next -> {
             journal.configure(next);
             recovery.appendOnlyFile().configure(next);
             diskReserve.configure(next);
             rewriter.requestIfDue();
         });
-        config.addRewriteCheck(_ -> recovery.appendOnlyFile().requireFileInDirectory());
+        config.addRewriteCheck(_ -> recovery.appendOnlyFile().requireAofInConfiguredDir());
     }
 
     /// Reserves disk space. Called after loading, which may need the space itself, and before the first write.

@@ -22,9 +22,9 @@ import java.io.IOException;
 /// The parts that send data to other nodes and receive it from them: replication within the shard, and MIGRATE.
 final class ReplicationParts {
     /// This node, as it announces itself to other nodes.
-    final NodeEntry announcedNode;
+    final NodeEntry ownNodeEntry;
 
-    final ShardMember member;
+    final ShardMember shardMember;
     final WriteBarrier writeBarrier;
     final KeyMigrator migrator;
 
@@ -44,7 +44,7 @@ final class ReplicationParts {
             throws IOException {
         var config = core.config();
         var identity = storage.identity;
-        announcedNode = createAnnouncement(config, identity.nodeId(), storage.stateDirectory);
+        ownNodeEntry = createOwnNodeEntry(config, identity.nodeId(), storage.stateDirectory);
         var data = new LocalData(
                 core.state(), core.keyspace(), core.journal(), persistence.recovery(), MonotonicClock.SYSTEM);
         var snapshots = persistence.snapshotStarter();
@@ -53,9 +53,9 @@ final class ReplicationParts {
         var appliers = new ReplicaAppliers(
                 data, core.commands(), dispatch.appliers, dispatch.dispatchers, snapshots, replacement);
         writeBarrier = new WriteBarrier(core.keyspace(), dispatch.evictions, maintenance.expirer);
-        member = new ShardMember(
+        shardMember = new ShardMember(
                 identity,
-                announcedNode,
+                ownNodeEntry,
                 peers.channels,
                 peers.tls,
                 data,
@@ -74,11 +74,12 @@ final class ReplicationParts {
                 storage.random,
                 peers.sentinels,
                 () -> core.state().slotMap().shardOfNode(identity.nodeId()) != null || !peers.sentinels.isEmpty());
-        member.setRoleSavedListener(
+        shardMember.setRoleSavedListener(
                 master -> Thread.startVirtualThread(() -> ReplicationConfig.storeCurrentMaster(config, master)));
-        config.addAfterRewriteTask(_ -> member.onConfigRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
-        member.setLeaseRequired(
-                config.subscribe(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, member::setLeaseRequired));
+        config.addAfterRewriteTask(
+                _ -> shardMember.onConfigRewritten(ReplicationConfig.isMasterSetOutsideFile(config)));
+        shardMember.setLeaseRequired(
+                config.subscribe(now -> ClusterConfig.of(now).nodeTimeoutMs() > 0, shardMember::setLeaseRequired));
         migrator = new KeyMigrator(
                 core.state(),
                 dispatch.keysInTransit,
@@ -86,17 +87,17 @@ final class ReplicationParts {
                 peers.channels,
                 peers.tls,
                 core.timer());
-        config.subscribe(ReplicationConfig::of, next -> member.updateServingRestrictions());
-        member.configureStrictMode(config.subscribe(StrictConfig::of, next -> {
+        config.subscribe(ReplicationConfig::of, next -> shardMember.updateServingRestrictions());
+        shardMember.configureStrictMode(config.subscribe(StrictConfig::of, next -> {
             next.checkCombinations();
-            member.configureStrictMode(next);
+            shardMember.configureStrictMode(next);
         }));
-        broadcast = member.createReplicaBroadcast();
-        member.setPublicationListener(
+        broadcast = shardMember.createReplicaBroadcast();
+        shardMember.setPublicationListener(
                 message -> BusService.deliverFromMaster(clients.channels, message, broadcast::forward));
     }
 
-    private static NodeEntry createAnnouncement(Config config, String nodeId, StateDirectory stateDirectory)
+    private static NodeEntry createOwnNodeEntry(Config config, String nodeId, StateDirectory stateDirectory)
             throws IOException {
         try {
             return NodeAnnouncement.createNodeEntry(config, nodeId, stateDirectory.path());

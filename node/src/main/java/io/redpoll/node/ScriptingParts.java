@@ -34,7 +34,7 @@ final class ScriptingParts implements AutoCloseable {
         LongSupplier memoryBytesMax = () -> ScriptConfig.of(config).memoryBytesMax();
         evalCommands = new EvalCommands(scripts, cache, memoryBytesMax);
         functionCommands = new FunctionCommands(
-                scripts, functions, FunctionPayload::write, FunctionPayload::forEachLibrary, memoryBytesMax, timer);
+                scripts, functions, FunctionPayload::encode, FunctionPayload::forEachLibrary, memoryBytesMax, timer);
     }
 
     /// Saves the libraries of functions in snapshots, and loads them.

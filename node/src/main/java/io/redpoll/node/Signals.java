@@ -11,7 +11,7 @@ public final class Signals {
     /// Runs the action, on a thread of the JVM, each time the signal arrives.
     ///
     /// @param name without SIG
-    public static void handle(String name, Runnable action) {
+    public static void registerHandler(String name, Runnable action) {
         try {
             var signal = Class.forName("sun.misc.Signal");
             var handler = Class.forName("sun.misc.SignalHandler");

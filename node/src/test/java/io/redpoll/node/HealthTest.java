@@ -141,7 +141,7 @@ class HealthTest {
 
     @Test
     @Tag("slow")
-    void aReplicaThatLostItsMasterIsNotReadyAfterAWhile() throws Exception {
+    void replicaThatLostItsMasterBecomesUnready() throws Exception {
         var master = TestServers.start();
         try (master;
                 var _ = TestServers.start("--metrics-port", "" + port, "--replicaof", "127.0.0.1 " + master.port())) {
@@ -181,7 +181,7 @@ class HealthTest {
 
     @Test
     @Rotates
-    void aLoopThatIsBusyForAMomentIsAlive() throws Exception {
+    void nodeWithABrieflyBusyEventLoopIsAlive() throws Exception {
         try (var node = TestServers.start(
                         "--metrics-port", "" + port, "--io-threads", "1", "--enable-debug-command", "yes");
                 var peer = new RespClient(node.port())) {

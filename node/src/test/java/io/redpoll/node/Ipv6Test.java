@@ -42,7 +42,7 @@ class Ipv6Test {
 
     @ParameterizedTest
     @ValueSource(strings = {"0.0.0.0 ::", ":: 0.0.0.0", "* ::*", "0.0.0.0 ::1", "127.0.0.1 ::", "127.0.0.1 -::*"})
-    void bindMayNameBothProtocols(String bind) {
+    void bindAcceptsIpv4AndIpv6Addresses(String bind) {
         try (var node = TestServers.startEverywhere("--requirepass", "hush", "--bind", bind)) {
             for (var host : List.of("127.0.0.1", "::1")) {
                 assertDoesNotThrow(() -> new Socket(InetAddress.ofLiteral(host), node.port()).close(), host);

@@ -60,7 +60,7 @@ class MainTest {
 
     @Test
     @Rotates
-    void aDaemonServesWhenTheCommandReturns() throws IOException, InterruptedException {
+    void daemonAcceptsClientsOnceItsLauncherExits() throws IOException, InterruptedException {
         int port = Ports.take();
         var ended = run("", "--port", "" + port, "--daemonize", "yes", "--pidfile", "n.pid", "--logfile", "n.log");
         assertEquals(0, ended.code(), ended.output());
@@ -201,7 +201,7 @@ class MainTest {
 
     @Test
     @Rotates
-    void shutdownNosaveEndsAFirstRewriteThatWaitsForAScript() throws IOException {
+    void shutdownNosaveAbortsAFirstAofRewriteBlockedByAScript() throws IOException {
         try (var node = new NodeProcess(directory, "--busy-reply-threshold", "10");
                 var slow = new RespClient(node.port);
                 var peer = new RespClient(node.port)) {

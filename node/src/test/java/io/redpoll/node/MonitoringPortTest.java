@@ -118,7 +118,7 @@ class MonitoringPortTest {
     }
 
     @Test
-    void healthIsAnsweredWhileOthersHoldConnectionsOpen() throws Exception {
+    void healthCheckIsAnsweredWhileOtherConnectionsStayOpen() throws Exception {
         var held = new ArrayList<Socket>();
         try (var _ = TestServers.start("--metrics-port", "" + port)) {
             for (int i = 0; i < 2100; i++) {
@@ -159,7 +159,7 @@ class MonitoringPortTest {
 
     @Test
     @Rotates
-    void metricsCanBeEncrypted(@TempDir Path directory) throws Exception {
+    void metricsCanBeServedOverTls(@TempDir Path directory) throws Exception {
         var authority = new TestAuthority(directory, "authority");
         var server = authority.issue("server");
         try (var node = TestServers.start(

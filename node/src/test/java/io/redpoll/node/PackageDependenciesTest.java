@@ -58,7 +58,7 @@ class PackageDependenciesTest {
             .importPackages(ROOT, "io.redpoll.platform.bytes", "io.redpoll.proto.resp");
 
     @Test
-    void packageUsesOnlyLowerPackages() {
+    void packageDependsOnlyOnLowerLayers() {
         var lines = lines();
         var violations = new TreeSet<String>();
         for (var user : CLASSES) {
@@ -74,7 +74,7 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void everyPackageIsOnTheList() {
+    void everyPackageIsAssignedToALayer() {
         var unknown = new TreeSet<String>();
         CLASSES.forEach(type -> unknown.add(packageOf(type)));
         unknown.removeAll(lines().keySet());
@@ -129,7 +129,7 @@ class PackageDependenciesTest {
     /// If no code reads a directive, it must be declared as having no effect, and must not be in a configuration
     /// record.
     @Test
-    void everyComponentOfAConfigurationIsRead() {
+    void everyConfigRecordComponentIsUsed() {
         var unread = new TreeSet<String>();
         for (var type : CLASSES) {
             if (!type.isRecord()
@@ -184,7 +184,7 @@ class PackageDependenciesTest {
     }
 
     @Test
-    void subPackagesOfReplicationUseOnlyLowerOnes() {
+    void replicationSubpackagesDependOnlyOnLowerLayers() {
         noClasses()
                 .that()
                 .resideInAnyPackage(ROOT + ".replication.stream", ROOT + ".replication.psync")

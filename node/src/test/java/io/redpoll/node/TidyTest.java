@@ -121,7 +121,7 @@ class TidyTest {
     }
 
     @Test
-    void anchorsOfLinksAreHeadings() {
+    void linkAnchorsMatchExistingHeadings() {
         var broken = new ArrayList<String>();
         files(".md")
                 .forEach(file -> ANCHOR.matcher(text(file))
@@ -212,7 +212,7 @@ class TidyTest {
 
     /// A formatter joins a heading in a comment with the text after it, unless there is an empty line.
     @Test
-    void headingsInCommentsStandAlone() {
+    void headingInACommentIsFollowedByAnEmptyLine() {
         var joined = files(".java")
                 .filter(file -> JOINED_HEADING.matcher(text(file)).find())
                 .map(file -> ROOT.relativize(file).toString())

@@ -343,7 +343,7 @@ public final class ImportCommand implements Callable<Integer> {
                 isFinished.set(false);
             }
         };
-        Signals.handle("INT", end);
+        Signals.registerHandler("INT", end);
         Thread.ofPlatform().daemon().name("enter").start(() -> {
             while (!isFinished.get() && terminal.awaitEnter()) {
                 if (!isFinished.get()) {

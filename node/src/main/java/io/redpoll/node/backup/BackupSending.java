@@ -82,7 +82,7 @@ final class BackupSending implements StreamObserver<BackupRequest> {
 
     private void run() {
         try {
-            var file = saver.write(
+            var file = saver.writeForReplica(
                     new Saver.Contents(true, true, RdbVersion.AUTO),
                     this::awaitSnapshotRequest,
                     this::onSnapshotStart,

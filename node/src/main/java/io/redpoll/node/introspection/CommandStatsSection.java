@@ -24,7 +24,7 @@ public final class CommandStatsSection implements InfoSection {
     }
 
     @Override
-    public boolean isDefault() {
+    public boolean isShownByDefault() {
         return false;
     }
 

@@ -79,7 +79,7 @@ public final class DebugCommands implements Family {
     void debug(Call call) {
         if (!accessPolicy
                 .get()
-                .allowsClient(isLocal(
+                .allowsClient(isLocalAddress(
                         call.session().delegation().clientSession().connection().remoteAddress()))) {
             throw DEBUG_NOT_ALLOWED;
         }
@@ -94,7 +94,7 @@ public final class DebugCommands implements Family {
         }
     }
 
-    private static boolean isLocal(String address) {
+    private static boolean isLocalAddress(String address) {
         return address.startsWith("127.") || address.startsWith("[0:0:0:0:0:0:0:1]") || address.startsWith("/");
     }
 
@@ -102,12 +102,12 @@ public final class DebugCommands implements Family {
         switch (subcommand) {
             case "help" -> DebugHelp.write(call.reply());
             case "digest" -> {
-                moveToWorker(call);
+                moveToWorkerThread(call);
                 call.reply().simple(inspector.digestOfAllData());
             }
             case "structsize" -> call.reply().bulk("bits:64 record-header:8 bucket:64 table-entry:8 ");
             case "loadaof" -> {
-                moveToWorker(call);
+                moveToWorkerThread(call);
                 reloadData(call, true);
                 LOG.log(Level.WARNING, "Append Only File loaded by DEBUG LOADAOF");
             }
@@ -137,7 +137,7 @@ public final class DebugCommands implements Family {
                 call.reply().ok();
             }
             case "error" -> throw new CommandException(argument.toString());
-            case "protocol" -> DebugReplies.write(argument, call.reply());
+            case "protocol" -> DebugReplies.writeExample(argument, call.reply());
             case "object" -> replyDebugObject(call, argument);
             case "listpack" -> {
                 requireEncoding(call, argument, List.of("listpack"), "Not a listpack encoded object.");
@@ -166,18 +166,18 @@ public final class DebugCommands implements Family {
     private boolean tryRunWithAnyArguments(String subcommand, Call call) {
         switch (subcommand) {
             case "reload" -> {
-                requireReloadOptions(call);
-                moveToWorker(call);
+                validateReloadOptions(call);
+                moveToWorkerThread(call);
                 reloadData(call, false);
                 LOG.log(Level.WARNING, "DB reloaded by DEBUG RELOAD");
             }
-            case "digest-value" -> digestValues(call);
+            case "digest-value" -> replyValueDigests(call);
             case "populate" -> {
                 if (call.count() < 3 || call.count() > 5) {
                     return false;
                 }
-                moveToWorker(call);
-                populator.run(call);
+                moveToWorkerThread(call);
+                populator.createKeysAndReply(call);
             }
             case "stringmatch-len" -> {
                 if (call.count() != 4) {
@@ -219,14 +219,14 @@ public final class DebugCommands implements Family {
     }
 
     /// For subcommands that wait for locks. An event loop that waited would not read SCRIPT KILL.
-    private static void moveToWorker(Call call) {
+    private static void moveToWorkerThread(Call call) {
         if (call.session().isInMulti()) {
             throw CommandException.error("this DEBUG subcommand is not allowed inside a transaction");
         }
         call.expectWork(Long.MAX_VALUE);
     }
 
-    private static void requireReloadOptions(Call call) {
+    private static void validateReloadOptions(Call call) {
         for (int i = 2; i < call.count(); i++) {
             if (call.at(i).is("NOSAVE")) {
                 throw CommandException.error("DEBUG RELOAD NOSAVE is not supported by this server");
@@ -267,8 +267,8 @@ public final class DebugCommands implements Family {
         call.reply().ok();
     }
 
-    private void digestValues(Call call) {
-        moveToWorker(call);
+    private void replyValueDigests(Call call) {
+        moveToWorkerThread(call);
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
             call.reply().simple(inspector.digestOf(call.session().db(), call.at(i)));
@@ -276,7 +276,7 @@ public final class DebugCommands implements Family {
     }
 
     private void replyDebugObject(Call call, Slice key) {
-        moveToWorker(call);
+        moveToWorkerThread(call);
         var text = describeKey(call, key);
         if (text.isEmpty()) {
             throw NO_SUCH_KEY;
@@ -286,7 +286,7 @@ public final class DebugCommands implements Family {
 
     /// The reply of DEBUG OBJECT. As in Redis, an expired key is still described until it is removed from memory.
     private String describeKey(Call call, Slice key) {
-        return inspector.inspect(
+        return inspector.withSlotLocked(
                 call.session().db(),
                 key,
                 Access.BEFORE_ANY_EXPIRY,
@@ -294,8 +294,8 @@ public final class DebugCommands implements Family {
     }
 
     private void requireEncoding(Call call, Slice key, List<String> encodings, String errorMessage) {
-        moveToWorker(call);
-        var encoding = inspector.inspect(
+        moveToWorkerThread(call);
+        var encoding = inspector.withSlotLocked(
                 call.session().db(),
                 key,
                 call.nowMs(),

@@ -7,12 +7,12 @@ import io.redpoll.proto.resp.RespWriter;
 
 /// One example of each type of reply, for authors of client libraries (DEBUG PROTOCOL).
 final class DebugReplies {
-    private static final String TYPES =
+    private static final String TYPE_NAMES =
             "string|integer|double|bignum|null|array|set|map|attrib|push|verbatim|true|false";
 
     private DebugReplies() {}
 
-    static void write(Slice type, RespWriter reply) {
+    static void writeExample(Slice type, RespWriter reply) {
         switch (Ascii.toLowerCase(type.toString())) {
             case "string" -> reply.bulk("Hello World");
             case "integer" -> reply.integer(12_345);
@@ -57,7 +57,8 @@ final class DebugReplies {
             case "false" -> reply.bool(false);
             case "verbatim" -> reply.verbatim("txt", "This is a verbatim\nstring");
             default ->
-                throw CommandException.error("Wrong protocol type name. Please use one of the following: " + TYPES);
+                throw CommandException.error(
+                        "Wrong protocol type name. Please use one of the following: " + TYPE_NAMES);
         }
     }
 

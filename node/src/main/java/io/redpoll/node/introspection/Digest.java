@@ -44,14 +44,14 @@ final class Digest {
             part.point(bytes.address() + from, Math.min(HASH_CHUNK_BYTES, bytes.length() - from));
             sha1.update(part.toBytes(HASH_CHUNK_BYTES));
         }
-        xorIn(sha1.digest());
+        xorIntoDigest(sha1.digest());
     }
 
     private void xorHashOf(byte[] bytes) {
-        xorIn(sha1.digest(bytes));
+        xorIntoDigest(sha1.digest(bytes));
     }
 
-    private void xorIn(byte[] hash) {
+    private void xorIntoDigest(byte[] hash) {
         for (int i = 0; i < digestBytes.length; i++) {
             digestBytes[i] ^= hash[i];
         }
@@ -195,19 +195,19 @@ final class Digest {
 
         @Override
         public void onString(int database, Slice key, Slice value, long expiresAtMs, int mark) {
-            var one = begin(database, key);
+            var one = beginKeyDigest(database, key);
             one.mixString(value, expiresAtMs);
             digest.xorHashOf(one);
         }
 
         @Override
         public void onCollection(int database, Slice key, ElementIterator value, long expiresAtMs, int mark) {
-            var one = begin(database, key);
+            var one = beginKeyDigest(database, key);
             one.mixNonStringValue(value, expiresAtMs);
             digest.xorHashOf(one);
         }
 
-        private Digest begin(int database, Slice key) {
+        private Digest beginKeyDigest(int database, Slice key) {
             if (database != lastDatabase) {
                 digest.mix(database);
                 lastDatabase = database;

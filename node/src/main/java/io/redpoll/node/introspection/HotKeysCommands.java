@@ -88,7 +88,7 @@ public final class HotKeysCommands implements Family {
         if (!options.next() || !options.is("METRICS")) {
             throw CommandException.error("METRICS parameter is required");
         }
-        var metrics = metrics(options);
+        var metrics = parseMetrics(options);
         int count = COUNT_DEFAULT;
         long seconds = 0;
         long ratio = 1;
@@ -109,7 +109,7 @@ public final class HotKeysCommands implements Family {
                 throw CommandException.SYNTAX;
             }
         }
-        return new Search(metrics.byTime, metrics.byBytes, count, seconds, ratio, slots);
+        return new Search(metrics.ranksByTime, metrics.ranksByBytes, count, seconds, ratio, slots);
     }
 
     private static long parseLongInRange(Options options, long min, long max, String error) {
@@ -121,10 +121,10 @@ public final class HotKeysCommands implements Family {
         return number;
     }
 
-    private record Metrics(boolean byTime, boolean byBytes) {}
+    private record Metrics(boolean ranksByTime, boolean ranksByBytes) {}
 
     /// Names of unknown metrics are skipped, because later versions may have them.
-    private static Metrics metrics(Options options) {
+    private static Metrics parseMetrics(Options options) {
         long count = parseLongInRange(options, 1, Integer.MAX_VALUE, "METRICS count must be positive");
         boolean byTime = false;
         boolean byBytes = false;

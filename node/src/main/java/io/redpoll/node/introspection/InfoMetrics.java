@@ -184,18 +184,18 @@ public final class InfoMetrics implements MultiCollector {
                 "Version, role and system of the server, as labels.",
                 true,
                 instanceInfoLabels(fields));
-        addAll(scrape, METRICS, fields);
-        addMasterLink(scrape, fields);
+        addMetricsFromFields(scrape, METRICS, fields);
+        addMasterLinkMetrics(scrape, fields);
         addStartTime(scrape, fields);
         fields.forEach((field, value) -> {
             if (DATABASE_FIELD_PATTERN.matcher(field).matches()) {
-                addDatabase(scrape, field, parseKeyValuePairs(value));
+                addDatabaseMetrics(scrape, field, parseKeyValuePairs(value));
             } else if (REPLICA_FIELD_PATTERN.matcher(field).matches()) {
-                addReplica(scrape, parseKeyValuePairs(value));
+                addReplicaMetrics(scrape, parseKeyValuePairs(value));
             } else if (field.startsWith(COMMAND_FIELD_PREFIX)) {
-                addCommand(scrape, field.substring(COMMAND_FIELD_PREFIX.length()), parseKeyValuePairs(value));
+                addCommandMetrics(scrape, field.substring(COMMAND_FIELD_PREFIX.length()), parseKeyValuePairs(value));
             } else if (field.startsWith(LATENCY_FIELD_PREFIX)) {
-                addLatency(scrape, field.substring(LATENCY_FIELD_PREFIX.length()), parseKeyValuePairs(value));
+                addLatencyMetrics(scrape, field.substring(LATENCY_FIELD_PREFIX.length()), parseKeyValuePairs(value));
             } else if (field.startsWith(ERROR_FIELD_PREFIX)) {
                 scrape.add(
                         "redis_errors_total",
@@ -208,7 +208,8 @@ public final class InfoMetrics implements MultiCollector {
         return scrape.snapshots();
     }
 
-    private static void addAll(Scrape scrape, List<Metric> metrics, Map<String, String> fields, String... labels) {
+    private static void addMetricsFromFields(
+            Scrape scrape, List<Metric> metrics, Map<String, String> fields, String... labels) {
         for (var metric : metrics) {
             var value = fields.get(metric.field);
             if (value != null) {
@@ -223,13 +224,13 @@ public final class InfoMetrics implements MultiCollector {
                 .toArray(String[]::new);
     }
 
-    private static void addMasterLink(Scrape scrape, Map<String, String> fields) {
+    private static void addMasterLinkMetrics(Scrape scrape, Map<String, String> fields) {
         var host = fields.get("master_host");
         var port = fields.get("master_port");
         if (host == null || port == null) {
             return;
         }
-        addAll(scrape, MASTER_LINK_METRICS, fields, "master_host", host, "master_port", port);
+        addMetricsFromFields(scrape, MASTER_LINK_METRICS, fields, "master_host", host, "master_port", port);
         scrape.add(
                 "redis_slave_info",
                 "The master of this replica.",
@@ -250,7 +251,7 @@ public final class InfoMetrics implements MultiCollector {
                 now - parseMetricValue(fields.get("uptime_in_seconds")));
     }
 
-    private static void addDatabase(Scrape scrape, String name, Map<String, String> parts) {
+    private static void addDatabaseMetrics(Scrape scrape, String name, Map<String, String> parts) {
         scrape.add("redis_db_keys", "Keys of a database.", parseMetricValue(parts.get("keys")), "db", name);
         scrape.add(
                 "redis_db_keys_expiring",
@@ -260,7 +261,7 @@ public final class InfoMetrics implements MultiCollector {
                 name);
     }
 
-    private static void addReplica(Scrape scrape, Map<String, String> parts) {
+    private static void addReplicaMetrics(Scrape scrape, Map<String, String> parts) {
         var labels = new String[] {
             "slave_ip",
             parts.getOrDefault("ip", ""),
@@ -281,7 +282,7 @@ public final class InfoMetrics implements MultiCollector {
                 labels);
     }
 
-    private static void addCommand(Scrape scrape, String name, Map<String, String> parts) {
+    private static void addCommandMetrics(Scrape scrape, String name, Map<String, String> parts) {
         double calls = parseMetricValue(parts.get("calls"));
         double us = parseMetricValue(parts.get("usec"));
         scrape.add("redis_commands_total", "Calls of a command.", calls, "cmd", name);
@@ -306,7 +307,7 @@ public final class InfoMetrics implements MultiCollector {
     }
 
     /// The exporter writes quantiles in per cent: `quantile="99.9"`.
-    private static void addLatency(Scrape scrape, String command, Map<String, String> parts) {
+    private static void addLatencyMetrics(Scrape scrape, String command, Map<String, String> parts) {
         parts.forEach((percentile, us) -> scrape.add(
                 "redis_latency_percentiles_usec",
                 "Percentiles of a command's duration, in microseconds.",

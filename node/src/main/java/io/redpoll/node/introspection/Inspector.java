@@ -18,7 +18,7 @@ final class Inspector {
     }
 
     /// Calls a function with the key's slot locked. The key need not exist.
-    synchronized <T> T inspect(int database, Slice key, long nowMs, Function<Access, T> function) {
+    synchronized <T> T withSlotLocked(int database, Slice key, long nowMs, Function<Access, T> function) {
         var access = readAccess();
         keyspace.locks().lock(key.slot());
         try {
@@ -32,7 +32,7 @@ final class Inspector {
     /// The digest of a key's value, even if the key has expired. If there is no key, the digest of an empty
     /// input.
     String digestOf(int database, Slice key) {
-        return inspect(database, key, Access.BEFORE_ANY_EXPIRY, access -> {
+        return withSlotLocked(database, key, Access.BEFORE_ANY_EXPIRY, access -> {
             var digest = new Digest.OfValue();
             access.keys().exportKey(key, digest);
             return digest.toString();

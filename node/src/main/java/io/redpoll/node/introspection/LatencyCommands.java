@@ -176,14 +176,14 @@ public final class LatencyCommands implements Family {
             counters.collectLatencies(command.id(), latency);
             if (latency.totalCount() > 0) {
                 reply.bulk(command.name);
-                write(latency, call);
+                replyHistogram(latency, call);
                 found++;
             }
         }
         reply.insertMapHeader(mark, found);
     }
 
-    private static void write(LatencyHistogram latency, Call call) {
+    private static void replyHistogram(LatencyHistogram latency, Call call) {
         var reply = call.reply();
         var levels = new ArrayList<Long>();
         latency.forEachCumulativeBucket((us, count) -> {

@@ -30,7 +30,7 @@ public final class LatencyStatsSection implements InfoSection {
     }
 
     @Override
-    public boolean isDefault() {
+    public boolean isShownByDefault() {
         return false;
     }
 

@@ -95,19 +95,19 @@ public final class MemoryCommands implements Family {
         statsBeforeDatabases.put("functions.caches", 0L);
         var statsAfterDatabases = totalStats(now);
         int replyStart = call.reply().size();
-        write(statsBeforeDatabases, call);
+        replyStats(statsBeforeDatabases, call);
         int databases = 0; // counted as they are written, because other threads may empty them
         for (int db = 0; db < keyspace.databaseCount(); db++) {
             if (keyspace.keyCount(db) > 0) {
                 databases++;
                 call.reply().bulk("db." + db);
                 call.reply().map(3);
-                write(Map.of("overhead.hashtable.main", keyspace.tableBytes(db)), call);
-                write(Map.of("overhead.hashtable.expires", 0L), call);
-                write(Map.of("overhead.hashtable.slot-to-keys", 0L), call);
+                replyStats(Map.of("overhead.hashtable.main", keyspace.tableBytes(db)), call);
+                replyStats(Map.of("overhead.hashtable.expires", 0L), call);
+                replyStats(Map.of("overhead.hashtable.slot-to-keys", 0L), call);
             }
         }
-        write(statsAfterDatabases, call);
+        replyStats(statsAfterDatabases, call);
         call.reply().insertMapHeader(replyStart, statsBeforeDatabases.size() + databases + statsAfterDatabases.size());
     }
 
@@ -120,20 +120,20 @@ public final class MemoryCommands implements Family {
         totals.put("dataset.percentage", now.datasetBytes() * 100.0 / now.usedSinceStartupBytes());
         totals.put("peak.percentage", 100 * MemorySection.ratio(now.usedBytes(), now.peakBytes()));
         totals.put("allocator.allocated", now.usedBytes());
-        totals.put("allocator.active", now.reservedBytes());
-        totals.put("allocator.resident", now.reservedBytes());
-        totals.put("allocator-fragmentation.ratio", MemorySection.ratio(now.reservedBytes(), now.usedBytes()));
-        totals.put("allocator-fragmentation.bytes", now.reservedBytes() - now.usedBytes());
+        totals.put("allocator.active", now.allocatorReservedBytes());
+        totals.put("allocator.resident", now.allocatorReservedBytes());
+        totals.put("allocator-fragmentation.ratio", MemorySection.ratio(now.allocatorReservedBytes(), now.usedBytes()));
+        totals.put("allocator-fragmentation.bytes", now.allocatorReservedBytes() - now.usedBytes());
         totals.put("allocator-rss.ratio", 1.0);
         totals.put("allocator-rss.bytes", 0L);
-        totals.put("rss-overhead.ratio", MemorySection.ratio(now.residentBytes(), now.reservedBytes()));
-        totals.put("rss-overhead.bytes", now.residentBytes() - now.reservedBytes());
-        totals.put("fragmentation", MemorySection.ratio(now.reservedBytes(), now.usedBytes()));
-        totals.put("fragmentation.bytes", now.reservedBytes() - now.usedBytes());
+        totals.put("rss-overhead.ratio", MemorySection.ratio(now.residentBytes(), now.allocatorReservedBytes()));
+        totals.put("rss-overhead.bytes", now.residentBytes() - now.allocatorReservedBytes());
+        totals.put("fragmentation", MemorySection.ratio(now.allocatorReservedBytes(), now.usedBytes()));
+        totals.put("fragmentation.bytes", now.allocatorReservedBytes() - now.usedBytes());
         return totals;
     }
 
-    private static void write(Map<String, Number> facts, Call call) {
+    private static void replyStats(Map<String, Number> facts, Call call) {
         facts.forEach((name, value) -> {
             call.reply().bulk(name);
             if (value instanceof Double real) {
@@ -165,11 +165,12 @@ public final class MemoryCommands implements Family {
                         now.peakBytes(),
                         now.usedBytes()));
             }
-            if (now.reservedBytes() > now.usedBytes() * 1.4 && now.reservedBytes() - now.usedBytes() > 10 * MIB) {
+            if (now.allocatorReservedBytes() > now.usedBytes() * 1.4
+                    && now.allocatorReservedBytes() - now.usedBytes() > 10 * MIB) {
                 report.append(String.format(
                         Locale.ROOT,
                         "- Fragmentation: the allocator holds %,d bytes for %,d in use.\n",
-                        now.reservedBytes(),
+                        now.allocatorReservedBytes(),
                         now.usedBytes()));
             }
             if (now.clientBufferBytes() > now.usedBytes() / 10) {
@@ -198,7 +199,7 @@ public final class MemoryCommands implements Family {
                 .verbatim(
                         "txt",
                         "Allocated: %d\nHeld from the system: %d\nHeap of the program: %d\n"
-                                .formatted(now.usedBytes(), now.reservedBytes(), now.heapBytes()));
+                                .formatted(now.usedBytes(), now.allocatorReservedBytes(), now.heapBytes()));
     }
 
     final Command memoryPurge = runs("memory|purge")

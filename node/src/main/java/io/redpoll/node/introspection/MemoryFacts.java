@@ -39,9 +39,9 @@ public final class MemoryFacts {
 
     /// The current values in bytes, and what Redis derives from them (object.c, getMemoryOverheadData).
     ///
-    /// @param reservedBytes the memory that the allocator got from the system
+    /// @param allocatorReservedBytes the memory that the allocator got from the system
     /// @param journalBytes all memory of the journal, including its spare chunks
-    /// @param bufferBytes the buffers of all connections and snapshots
+    /// @param nettyDirectBytes the buffers of all connections and snapshots
     /// @param backlogBytes the part of the journal that is in memory
     /// @param aofPendingBytes the part of the journal that is not in the append-only file yet
     /// @param clientBufferBytes requests that have not run, and replies that clients have not read
@@ -50,11 +50,11 @@ public final class MemoryFacts {
             long usedBytes,
             long peakBytes,
             long startupBytes,
-            long reservedBytes,
+            long allocatorReservedBytes,
             long residentBytes,
             long heapBytes,
             long journalBytes,
-            long bufferBytes,
+            long nettyDirectBytes,
             long backlogBytes,
             long aofPendingBytes,
             long clientBufferBytes,
@@ -62,7 +62,7 @@ public final class MemoryFacts {
             long hashTableBytes) {
         /// The resident memory that no other field explains: the JVM's code, classes, threads and free heap.
         long jvmOverheadBytes() {
-            return Math.max(0, residentBytes - reservedBytes - journalBytes - bufferBytes - heapBytes);
+            return Math.max(0, residentBytes - allocatorReservedBytes - journalBytes - nettyDirectBytes - heapBytes);
         }
 
         /// Memory that contains no data.

@@ -54,23 +54,23 @@ public final class MemorySection implements InfoSection {
                 .percentLine("used_memory_dataset_perc", now.datasetBytes(), now.usedSinceStartupBytes())
                 .bytesAndHumanLines("used_memory_heap", now.heapBytes())
                 .line("used_memory_journal", now.journalBytes())
-                .line("used_memory_buffers", now.bufferBytes())
+                .line("used_memory_buffers", now.nettyDirectBytes())
                 .line("used_memory_jvm", now.jvmOverheadBytes())
                 .line("allocator_allocated", now.usedBytes())
-                .line("allocator_active", now.reservedBytes())
-                .line("allocator_resident", now.reservedBytes() - Swap.PROCESS.swappedBytes())
+                .line("allocator_active", now.allocatorReservedBytes())
+                .line("allocator_resident", now.allocatorReservedBytes() - Swap.PROCESS.swappedBytes())
                 .line("allocator_swapped", Swap.PROCESS.swappedBytes())
                 .bytesAndHumanLines("total_system_memory", MemoryFacts.totalSystemBytes());
         to.line("mem_ceiling", MemoryCeiling.PROCESS.bytes());
         for (var owner : HeapBudget.values()) {
             to.line("mem_heap_" + Ascii.toLowerCase(owner.name()), owner.usedBytes());
         }
-        writeScripts(to);
+        writeScriptFields(to);
         to.bytesAndHumanLines("maxmemory", config.maxmemoryBytes())
                 .line(
                         "maxmemory_policy",
                         Ascii.toLowerCase(config.policy().name()).replace('_', '-'));
-        writeRatios(now, to);
+        writeFragmentationFields(now, to);
         to.line("mem_not_counted_for_evict", 0)
                 .line("mem_replication_backlog", now.backlogBytes())
                 .line("mem_total_replication_buffers", now.backlogBytes())
@@ -84,7 +84,7 @@ public final class MemorySection implements InfoSection {
                 .line("lazyfreed_objects", keyspace.lazyFreedCount());
     }
 
-    private void writeScripts(InfoLines to) {
+    private void writeScriptFields(InfoLines to) {
         long functionBytes = functions.totalSourceBytes();
         to.line("used_memory_lua", 0)
                 .line("used_memory_vm_eval", 0)
@@ -100,15 +100,15 @@ public final class MemorySection implements InfoSection {
     }
 
     /// The fragmentation fields leave out the JVM's own memory, because monitoring tools warn if these values are high.
-    private static void writeRatios(MemoryFacts.Now now, InfoLines to) {
-        to.line("allocator_frag_ratio", ratio(now.reservedBytes(), now.usedBytes()), 2)
-                .line("allocator_frag_bytes", now.reservedBytes() - now.usedBytes())
+    private static void writeFragmentationFields(MemoryFacts.Now now, InfoLines to) {
+        to.line("allocator_frag_ratio", ratio(now.allocatorReservedBytes(), now.usedBytes()), 2)
+                .line("allocator_frag_bytes", now.allocatorReservedBytes() - now.usedBytes())
                 .line("allocator_rss_ratio", 1, 2)
                 .line("allocator_rss_bytes", 0)
-                .line("rss_overhead_ratio", ratio(now.residentBytes(), now.reservedBytes()), 2)
-                .line("rss_overhead_bytes", now.residentBytes() - now.reservedBytes())
-                .line("mem_fragmentation_ratio", ratio(now.reservedBytes(), now.usedBytes()), 2)
-                .line("mem_fragmentation_bytes", now.reservedBytes() - now.usedBytes());
+                .line("rss_overhead_ratio", ratio(now.residentBytes(), now.allocatorReservedBytes()), 2)
+                .line("rss_overhead_bytes", now.residentBytes() - now.allocatorReservedBytes())
+                .line("mem_fragmentation_ratio", ratio(now.allocatorReservedBytes(), now.usedBytes()), 2)
+                .line("mem_fragmentation_bytes", now.allocatorReservedBytes() - now.usedBytes());
     }
 
     static double ratio(long part, long whole) {

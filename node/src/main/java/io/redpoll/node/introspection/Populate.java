@@ -31,10 +31,10 @@ final class Populate {
 
     /// Creates the keys `prefix:0`, `prefix:1`… with the values `value:0`, `value:1`…, then replies with OK. Existing
     /// keys are not changed. If a size is given, values are truncated or padded with zero bytes.
-    void run(Call call) {
-        long count = nonNegativeAt(call, 2);
+    void createKeysAndReply(Call call) {
+        long count = parseNonNegativeAt(call, 2);
         var prefix = call.count() > 3 ? call.at(3).toString() : "key";
-        long size = call.count() > 4 ? nonNegativeAt(call, 4) : 0;
+        long size = call.count() > 4 ? parseNonNegativeAt(call, 4) : 0;
         if (size > VALUE_BYTES_MAX) {
             throw OUT_OF_RANGE;
         }
@@ -44,7 +44,7 @@ final class Populate {
         try (var client = internalClients.open();
                 var arena = Arena.ofConfined()) {
             var padded = new Slice().point(SwappablePages.allocate(size, arena), (int) size);
-            populate(client, call.session().db(), count, prefix, padded);
+            createKeys(client, call.session().db(), count, prefix, padded);
         } catch (TooManyClientsException e) {
             throw CommandException.error(ErrorText.of(e));
         } catch (InterruptedException stopped) {
@@ -54,7 +54,7 @@ final class Populate {
     }
 
     /// @param paddedValue zeroed memory of the size of a value; empty if no size is given
-    private static void populate(InternalClient client, int database, long count, String prefix, Slice paddedValue)
+    private static void createKeys(InternalClient client, int database, long count, String prefix, Slice paddedValue)
             throws InterruptedException {
         var text = client.commandBuffer();
         for (long i = 0; i < count; i++) {
@@ -85,7 +85,7 @@ final class Populate {
         }
     }
 
-    private static long nonNegativeAt(Call call, int index) {
+    private static long parseNonNegativeAt(Call call, int index) {
         long number = call.longAt(index);
         if (number < 0) {
             throw OUT_OF_RANGE;

@@ -21,7 +21,7 @@ public final class Scrape {
     private static final String COUNTER_SUFFIX = "_total";
 
     /// The heap that a value needs later, in its snapshot.
-    private static final long SNAPSHOT_BYTES_PER_VALUE = 128;
+    private static final long SNAPSHOT_HEAP_BYTES_PER_VALUE = 128;
 
     private record Metric(String help, Map<Labels, Double> values) {}
 
@@ -33,7 +33,7 @@ public final class Scrape {
     /// @param labels names and values, alternating
     /// @throws UncheckedIOException if the heap is too full
     public void add(String name, String help, double value, String... labels) {
-        requireHeap(++valueCount * SNAPSHOT_BYTES_PER_VALUE);
+        requireHeap(++valueCount * SNAPSHOT_HEAP_BYTES_PER_VALUE);
         metrics.computeIfAbsent(name, added -> new Metric(help, new LinkedHashMap<>()))
                 .values
                 .put(Labels.of(labels), value);
@@ -59,11 +59,11 @@ public final class Scrape {
     /// All metrics that were added.
     public MetricSnapshots snapshots() {
         var snapshots = MetricSnapshots.builder();
-        metrics.forEach((name, metric) -> snapshots.metricSnapshot(snapshot(name, metric)));
+        metrics.forEach((name, metric) -> snapshots.metricSnapshot(toSnapshot(name, metric)));
         return snapshots.build();
     }
 
-    private static MetricSnapshot snapshot(String name, Metric metric) {
+    private static MetricSnapshot toSnapshot(String name, Metric metric) {
         if (name.endsWith(COUNTER_SUFFIX)) {
             var counter = CounterSnapshot.builder()
                     .name(name.substring(0, name.length() - COUNTER_SUFFIX.length()))

@@ -9,7 +9,7 @@ public interface InfoSection {
     void write(InfoLines to);
 
     /// Whether INFO without arguments includes it.
-    default boolean isDefault() {
+    default boolean isShownByDefault() {
         return true;
     }
 }

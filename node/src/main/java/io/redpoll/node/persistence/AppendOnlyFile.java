@@ -31,7 +31,7 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Whether the data is loaded, and no rollback is in progress. If not, settings must not create or replace
     /// files.
-    private boolean isLoaded;
+    private boolean isDataLoaded;
 
     private volatile @Nullable AofWriter writer;
 
@@ -63,7 +63,7 @@ public final class AppendOnlyFile implements AutoCloseable {
         boolean isMoved = !next.directory().equals(config.directory())
                 && !next.directory().equals(activeFileConfig().directory());
         config = next;
-        if (!isLoaded) {
+        if (!isDataLoaded) {
             return;
         }
         var currentWriter = writer;
@@ -93,9 +93,9 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Called before CONFIG REWRITE saves `dir`. A start that finds no append-only file there has no data.
-    public void requireFileInDirectory() throws ConfigException {
+    public void requireAofInConfiguredDir() throws ConfigException {
         var files = activeFileConfig();
-        if (isAppendOnly() && !files.directory().equals(config.directory())) {
+        if (isEnabled() && !files.directory().equals(config.directory())) {
             throw new ConfigException("Rewriting config file: the append-only file is still in "
                     + files.appendDirectoryPath() + ". To move it to the new dir, switch appendonly off and on");
         }
@@ -148,7 +148,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     /// Runs a reload. Settings that change meanwhile take effect afterwards, because they can replace the writer.
     boolean withSettingsDeferred(Reloading reload) throws IOException {
         synchronized (this) {
-            isLoaded = false;
+            isDataLoaded = false;
         }
         try {
             return reload.run(writer);
@@ -159,7 +159,7 @@ public final class AppendOnlyFile implements AutoCloseable {
 
     /// Applies the settings that have changed while the data was loading.
     synchronized void applyDeferredSettings() throws IOException {
-        isLoaded = true;
+        isDataLoaded = true;
         try {
             configure(config);
         } catch (ConfigException e) {
@@ -173,7 +173,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Starts a writer with new files, which are valid after their first rewrite.
-    void startEmpty() throws IOException {
+    void startWriterWithNewFiles() throws IOException {
         writer = AofWriter.startEmpty(journal, activeFileConfig(), disk, clock, this::onWriteFailure);
     }
 
@@ -199,7 +199,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Whether changes are written to the append-only file permanently, not just during a rewrite.
-    public boolean isAppendOnly() {
+    public boolean isEnabled() {
         return writer != null && !isForRewriteOnly;
     }
 
@@ -209,7 +209,7 @@ public final class AppendOnlyFile implements AutoCloseable {
     }
 
     /// Whether a restart would load the present data from the append-only file; true if `appendonly` is off.
-    boolean isFileComplete() {
+    boolean fileContainsAllData() {
         var currentWriter = writer;
         return currentWriter == null || isForRewriteOnly || currentWriter.containsAllData();
     }

@@ -44,7 +44,7 @@ public final class DataLoader {
     private final MissingWrites missingWrites;
 
     private Replay.Compaction compaction = (_, _) -> {};
-    private volatile boolean hasStarted;
+    private volatile boolean hasFinishedStartupLoad;
     private volatile long loadedCommandCount;
     private volatile LoadProgress progress = LoadProgress.none();
 
@@ -92,7 +92,7 @@ public final class DataLoader {
             throw new IOException(path + " is not an RDB file. Move it away, or set dbfilename to another file.");
         }
         var load = newLoad(path, address, size, into, dropsExpired);
-        long bytes = run(load, this::loadLibrary);
+        long bytes = runAndLogResult(load, this::loadLibrary);
         rdbPositions.setLoadedPosition(load.savedPosition());
         return bytes;
     }
@@ -105,7 +105,7 @@ public final class DataLoader {
         return new RdbLoad(path, address, size, into, nowMs, dropsExpired, checksums, reached);
     }
 
-    private long run(RdbLoad load, RdbLoad.LibrarySink sink) throws IOException {
+    private long runAndLogResult(RdbLoad load, RdbLoad.LibrarySink sink) throws IOException {
         long bytes = load.loadFile(sink);
         LOG.log(Level.INFO, "Done loading RDB, keys loaded: {0}, keys expired: {1}.", new Object[] {
             Long.toString(progress.keysLoaded()), Long.toString(progress.keysExpired())
@@ -129,7 +129,7 @@ public final class DataLoader {
             var load = newLoad(path, mapped.address(), mapped.byteSize(), into, false);
             load.cancelWhen(isCancelled);
             var received = new ReceivedLibraries();
-            run(load, received::add);
+            runAndLogResult(load, received::add);
             onStreamDatabase.accept(load.replicationDatabase());
             return received.sources();
         }
@@ -137,12 +137,12 @@ public final class DataLoader {
 
     /// Replays the append-only file, at the start or while all slots are locked.
     AofLoadResult loadAppendOnlyFile(Keyspace into, Replay.Compaction compaction) throws IOException {
-        return into.loadLimit().runLoad(() -> replay(into, compaction));
+        return into.loadLimit().runLoad(() -> replayAof(into, compaction));
     }
 
     /// Replays the append-only file while clients use memory, too. So it can fail although the file is valid.
     AofLoadResult loadAofWhileServing(Keyspace into) throws IOException {
-        return into.loadLimit().runLoadWhileServing(() -> replay(into, compaction));
+        return into.loadLimit().runLoadWhileServing(() -> replayAof(into, compaction));
     }
 
     /// Called when the load at the start is complete.
@@ -150,10 +150,10 @@ public final class DataLoader {
     /// @param compaction for [#loadAofWhileServing(Keyspace)]
     void onStartupLoadDone(Replay.Compaction compaction) {
         this.compaction = compaction;
-        hasStarted = true;
+        hasFinishedStartupLoad = true;
     }
 
-    private AofLoadResult replay(Keyspace into, Replay.Compaction compaction) throws IOException {
+    private AofLoadResult replayAof(Keyspace into, Replay.Compaction compaction) throws IOException {
         long began = System.nanoTime();
         libraries.clear(); // the file has its own
         AofLoadResult loaded;
@@ -223,7 +223,7 @@ public final class DataLoader {
 
     /// Whether the load in progress shares the memory with clients, and a master can replace its data if it fails.
     private boolean isRollback() {
-        return hasStarted && servingState.hasRestriction(ServingState.REPLICA);
+        return hasFinishedStartupLoad && servingState.hasRestriction(ServingState.REPLICA);
     }
 
     /// The progress of loading the RDB file.

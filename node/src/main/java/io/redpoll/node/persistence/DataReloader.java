@@ -105,14 +105,14 @@ public final class DataReloader {
             missingWrites.onWriteSkippedInLoad(); // clients may have held the heap that a library needs
         }
         missingWrites.beforeReplicating();
-        return journal.end() == offset && !missingWrites.hasSkippedInLoad();
+        return journal.end() == offset && !missingWrites.hasSkippedWritesInLoad();
     }
 
     private void reloadForRollback() throws IOException {
         if (hasMemoryForReplay()) {
             runOrStopProcess(this::reloadFromAof);
         } else {
-            loadAfterDeletion(this::reloadFromAof);
+            deleteAllAndLoad(this::reloadFromAof);
         }
         if (missingWrites.isDataLost()) {
             throw new IllegalStateException("the append-only file could not be replayed for a rollback");
@@ -136,7 +136,7 @@ public final class DataReloader {
             missingWrites.onReplayFailed();
             fresh.close();
             keyspace.deleteAll();
-            appendOnlyFile.startEmpty();
+            appendOnlyFile.startWriterWithNewFiles();
             return;
         }
         keyspace.replaceContentFrom(fresh, () -> journal.resetTo(loaded.endPosition(), loaded.epochs()));
@@ -151,7 +151,7 @@ public final class DataReloader {
     /// could then need memory that clients hold, or that only the defragmenter can free.
     ///
     /// @return false in these cases, or if there is no complete file
-    boolean reloadLocked() throws IOException {
+    boolean reloadWithSlotsLocked() throws IOException {
         if (MemoryCeiling.LIMIT_BYTES > 0 || servingState.hasRestriction(ServingState.REPLICA)) {
             return false;
         }
@@ -159,12 +159,12 @@ public final class DataReloader {
             if (currentWriter == null || !currentWriter.containsAllData()) {
                 return false;
             }
-            reloadLocked(currentWriter);
+            reloadWithSlotsLocked(currentWriter);
             return true;
         });
     }
 
-    private void reloadLocked(AofWriter currentWriter) throws IOException {
+    private void reloadWithSlotsLocked(AofWriter currentWriter) throws IOException {
         requireDiskRoom(currentWriter);
         runOrStopProcess(() -> {
             currentWriter.close();
@@ -192,7 +192,7 @@ public final class DataReloader {
     /// Deletes all data, and then loads the new data. Used if there is no memory for both. As in Redis, clients
     /// get a LOADING error meanwhile. If the new data cannot be loaded, the process stops, because the old data
     /// is then only on disk. No snapshot may be in progress.
-    public void loadAfterDeletion(Loading loading) throws IOException {
+    public void deleteAllAndLoad(Loading loading) throws IOException {
         servingState.addRestrictions(ServingState.LOADING);
         runOrStopProcess(() -> {
             keyspace.deleteAll();

@@ -201,13 +201,13 @@ public final class DumpCommands implements Family {
             if (!reader.readValue(size) || !reader.isAtEnd()) {
                 throw CommandException.BAD_DUMP_PAYLOAD;
             }
-            reserveValue(call, size, payload);
+            reserveMemoryForValue(call, size, payload);
         } catch (RdbException e) {
             throw CommandException.BAD_DUMP_PAYLOAD;
         }
     }
 
-    private static void reserveValue(Call call, ValueSize size, Slice payload) {
+    private static void reserveMemoryForValue(Call call, ValueSize size, Slice payload) {
         call.memory().requireFitsInJournalRecord(size.elementBytesMax());
         call.expectBytesCopied(size.estimatedBytes());
         if (!call.cannotBeRefused() && !call.control().fitsInProcessMemory(size.estimatedBytes())) {
@@ -239,12 +239,12 @@ public final class DumpCommands implements Family {
         }
         value.endValue();
         if (isRelative) {
-            journal(call, expiresAt);
+            journalWithAbsoluteTtl(call, expiresAt);
         }
     }
 
     /// Journals the command unchanged, except that the time to live becomes an absolute time.
-    private static void journal(Call call, long expiresAt) {
+    private static void journalWithAbsoluteTtl(Call call, long expiresAt) {
         var record = call.journalAs(call.count() + 1);
         record.bulk(JournalKeywords.RESTORE);
         for (int i = 1; i < call.count(); i++) {

@@ -21,7 +21,7 @@ public final class FunctionPayload {
     /// Converts libraries to this format.
     ///
     /// @param librarySources the source texts of the libraries
-    public static byte[] write(List<byte[]> librarySources) {
+    public static byte[] encode(List<byte[]> librarySources) {
         try (var writer = new RdbWriter()) {
             for (var text : librarySources) {
                 writer.writeByte(RdbOpcode.FUNCTION);

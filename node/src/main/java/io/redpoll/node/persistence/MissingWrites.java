@@ -18,9 +18,9 @@ public final class MissingWrites {
         ALL_UNTIL_RESTART
     }
 
-    private volatile Level level = Level.NONE;
-    private volatile boolean hasSkippedInLoad;
-    private volatile long resumableFrom;
+    private volatile Level lossLevel = Level.NONE;
+    private volatile boolean hasSkippedWritesInLoad;
+    private volatile long earliestResumePosition;
 
     /// Called if a record of the journal could not be applied.
     public void onApplyFailed() {
@@ -30,7 +30,7 @@ public final class MissingWrites {
     /// Called if a write of this node's own append-only file failed in a load, as after a downgrade. It counts as
     /// missing only once this node follows a master, which has it.
     void onWriteSkippedInLoad() {
-        hasSkippedInLoad = true;
+        hasSkippedWritesInLoad = true;
     }
 
     void onDataDeleted() {
@@ -42,14 +42,14 @@ public final class MissingWrites {
     }
 
     private synchronized void raiseLevelTo(Level reached) {
-        if (level.compareTo(reached) < 0) {
-            level = reached;
+        if (lossLevel.compareTo(reached) < 0) {
+            lossLevel = reached;
         }
     }
 
     /// Called before this node follows a master.
     public void beforeReplicating() {
-        if (hasSkippedInLoad) {
+        if (hasSkippedWritesInLoad) {
             raiseLevelTo(Level.SOME);
         }
     }
@@ -58,7 +58,7 @@ public final class MissingWrites {
     ///
     /// @throws IOException if it would replace its append-only file by an empty one
     public void beforeBecomingMaster() throws IOException {
-        if (level == Level.ALL_UNTIL_RESTART) {
+        if (lossLevel == Level.ALL_UNTIL_RESTART) {
             throw new IOException("this node could not replay its append-only file: restart it to load its data");
         }
     }
@@ -67,32 +67,32 @@ public final class MissingWrites {
     /// although it lacks a write, before it serves clients.
     public void acceptLoss(long journalEnd) {
         clear();
-        resumableFrom = journalEnd;
+        earliestResumePosition = journalEnd;
     }
 
     /// Called when all data is replaced.
     public synchronized void clear() {
-        level = Level.NONE;
-        hasSkippedInLoad = false;
-        resumableFrom = 0;
+        lossLevel = Level.NONE;
+        hasSkippedWritesInLoad = false;
+        earliestResumePosition = 0;
     }
 
     public boolean hasAny() {
-        return level != Level.NONE;
+        return lossLevel != Level.NONE;
     }
 
     /// Whether a replica is empty because it has deleted its data, and could not load the append-only file again.
     public boolean isDataLost() {
-        return level.compareTo(Level.ALL) >= 0;
+        return lossLevel.compareTo(Level.ALL) >= 0;
     }
 
-    public boolean hasSkippedInLoad() {
-        return hasSkippedInLoad;
+    public boolean hasSkippedWritesInLoad() {
+        return hasSkippedWritesInLoad;
     }
 
     /// The earliest journal position from which a replica may resume. A replica at an earlier position may have a write
     /// that this node has dropped.
-    public long resumableFrom() {
-        return resumableFrom;
+    public long earliestResumePosition() {
+        return earliestResumePosition;
     }
 }

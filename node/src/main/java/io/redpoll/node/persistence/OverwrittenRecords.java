@@ -15,20 +15,20 @@ import org.jspecify.annotations.Nullable;
 
 /// Receives the old state of records that other threads are about to change while a snapshot runs, and adds it to the
 /// bytes of the snapshot. Drops all further records if there are too many bytes or no room for them: the snapshot is
-/// [overrun][#isOverrun()] then, and the commands that change the records are not affected.
+/// [overrun][#hasOverflowed()] then, and the commands that change the records are not affected.
 ///
 /// Large values have a part of their own, so that no event loop waits while one is encoded. Safe for any thread:
 /// each part is used under its own lock.
 ///
 /// @param <T> a part of the snapshot
 final class OverwrittenRecords<T extends SnapshotSink> {
-    private static final int REPORTED_BYTES_MIN = 1 << 20;
+    private static final int GROWTH_REPORT_STEP_BYTES = 1 << 20;
 
     private final Buffer smallValues;
     private final Buffer largeValues;
     private final ToLongFunction<T> pendingBytesOf;
 
-    private volatile boolean isOverrun;
+    private volatile boolean hasOverflowed;
     private volatile boolean isClosed;
     private volatile LongConsumer growthListener = size -> {};
 
@@ -59,7 +59,7 @@ final class OverwrittenRecords<T extends SnapshotSink> {
                 } catch (OutOfMemoryError
                         | UncheckedIOException
                         | BufferTooLongException e) { // the snapshot fails, the command does not
-                    isOverrun = true;
+                    hasOverflowed = true;
                 }
             }
         }
@@ -72,7 +72,7 @@ final class OverwrittenRecords<T extends SnapshotSink> {
                     part.onCollection(database, key, value, expiresAtMs, mark);
                     updatePendingBytes();
                 } catch (OutOfMemoryError | UncheckedIOException | BufferTooLongException e) {
-                    isOverrun = true;
+                    hasOverflowed = true;
                 }
             }
         }
@@ -84,7 +84,7 @@ final class OverwrittenRecords<T extends SnapshotSink> {
                 largestRecordBytes = now - pendingBytes;
             }
             pendingBytes = now;
-            if (Math.abs(totalPendingBytes() - reportedBytes) >= REPORTED_BYTES_MIN) {
+            if (Math.abs(totalPendingBytes() - reportedBytes) >= GROWTH_REPORT_STEP_BYTES) {
                 reportedBytes = totalPendingBytes();
                 growthListener.accept(reportedBytes);
             }
@@ -120,10 +120,10 @@ final class OverwrittenRecords<T extends SnapshotSink> {
     private boolean hasRoom() {
         // The largest record is not counted, so that a single record may exceed the limit.
         if (totalPendingBytes() - Math.max(smallValues.largestRecordBytes, largeValues.largestRecordBytes)
-                >= SnapshotEncoder.OVERRUN_BYTES) {
-            isOverrun = true;
+                >= SnapshotEncoder.PENDING_BYTES_MAX) {
+            hasOverflowed = true;
         }
-        return !isOverrun && !isClosed;
+        return !hasOverflowed && !isClosed;
     }
 
     /// Takes a piece from a wanted part, the fuller one first; null if none has one.
@@ -154,8 +154,8 @@ final class OverwrittenRecords<T extends SnapshotSink> {
         }
     }
 
-    boolean isOverrun() {
-        return isOverrun;
+    boolean hasOverflowed() {
+        return hasOverflowed;
     }
 
     /// Frees the parts, and drops all further records.

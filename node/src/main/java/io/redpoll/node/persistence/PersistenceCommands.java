@@ -72,7 +72,7 @@ public final class PersistenceCommands implements Family {
         backgroundExecutor.execute(() -> {
             boolean saved;
             try {
-                saved = saver.save();
+                saved = saver.saveBlocking();
             } catch (RuntimeException | Error bug) {
                 work.release();
                 throw bug;
@@ -109,18 +109,18 @@ public final class PersistenceCommands implements Family {
         // As in Redis, a transaction only schedules the save (rdb.c, bgsaveCommand). Here, the reason is that a
         // transaction holds locks.
         boolean isTransaction = !call.mayBlockSession();
-        if (!isTransaction && begin(call.session())) {
+        if (!isTransaction && tryStartBackgroundSave(call.session())) {
             return;
         }
         if (!mayWait && !isTransaction) {
             throw CommandException.SNAPSHOT_IN_PROGRESS;
         }
-        saver.schedule();
+        saver.scheduleBackgroundSave();
         call.reply().simple("Background saving scheduled");
     }
 
-    private boolean begin(Session session) {
-        boolean begun = saver.begin(() -> session.connection()
+    private boolean tryStartBackgroundSave(Session session) {
+        boolean begun = saver.tryStartBackgroundSave(() -> session.connection()
                 .execute(() -> session.replyAndWake(reply -> reply.simple("Background saving started"))));
         if (begun) {
             session.beginWait(
@@ -138,6 +138,6 @@ public final class PersistenceCommands implements Family {
 
     /// Replies with the Unix time in seconds of the last RDB save, or of the node's start if there was none.
     void lastsave(Call call) {
-        call.reply().integer(saver.lastSavedMs() / 1000);
+        call.reply().integer(saver.lastSavedAtMs() / 1000);
     }
 }

@@ -51,9 +51,9 @@ public final class PersistenceSection implements InfoSection {
         var saved = saver.progress();
         to.line("current_save_keys_processed", saved.savedKeys());
         to.line("current_save_keys_total", saved.totalKeys());
-        to.line("rdb_changes_since_last_save", saver.changes());
+        to.line("rdb_changes_since_last_save", saver.changesSinceLastSave());
         to.line("rdb_bgsave_in_progress", saver.isRunning());
-        to.line("rdb_last_save_time", saver.lastSavedMs() / 1000);
+        to.line("rdb_last_save_time", saver.lastSavedAtMs() / 1000);
         to.line("rdb_last_bgsave_status", saver.hasLastSaveFailed() ? "err" : "ok");
         to.line("rdb_last_bgsave_time_sec", saver.lastDurationSeconds());
         to.line("rdb_current_bgsave_time_sec", saver.currentDurationSeconds());
@@ -61,7 +61,7 @@ public final class PersistenceSection implements InfoSection {
         to.line("rdb_last_cow_size", 0);
         to.line("rdb_last_load_keys_expired", recovery.loader().progress().keysExpired());
         to.line("rdb_last_load_keys_loaded", recovery.loader().progress().keysLoaded());
-        boolean isAppendOnly = recovery.appendOnlyFile().isAppendOnly();
+        boolean isAppendOnly = recovery.appendOnlyFile().isEnabled();
         to.line("aof_enabled", isAppendOnly);
         to.line("aof_rewrite_in_progress", rewriter.isRunning());
         to.line("aof_rewrite_scheduled", rewriter.isRequested());

@@ -31,7 +31,7 @@ final class PieceQueue implements AutoCloseable {
     private static final Logger LOG = Logger.getLogger(PieceQueue.class.getName());
 
     /// This much always stays in memory, so that a snapshot of small values needs no file.
-    private static final int MEMORY_BYTES_MIN = 2 * SnapshotEncoder.BUFFER_FULL_BYTES;
+    private static final int MEMORY_BYTES_MIN = 2 * SnapshotEncoder.FLUSH_THRESHOLD_BYTES;
 
     /// The queue takes at most this fraction of the ceiling, and leaves as much free.
     private static final int CEILING_SHARE_DIVISOR = 16;
@@ -43,7 +43,7 @@ final class PieceQueue implements AutoCloseable {
     private static final int RESERVATION_WAIT_MS_MAX = 1_000;
 
     /// Without a ceiling, the file may be as large as the machine's memory, and the queue may take its buffers.
-    private static final ProcessMemoryLimit MACHINE_MEMORY = ProcessMemoryLimit.ofMachine();
+    private static final ProcessMemoryLimit MACHINE_MEMORY_LIMIT = ProcessMemoryLimit.ofMachine();
 
     /// @param bytes null if the piece is in the file
     private record Entry(@Nullable ByteBuf bytes, int length) {}
@@ -59,14 +59,14 @@ final class PieceQueue implements AutoCloseable {
 
     /// @param purpose for the name of the file: see [TemporaryFile]
     PieceQueue(Path directory, String purpose, MemoryCeiling ceiling) {
-        this.spillPath = TemporaryFile.pathIn(directory, purpose, "rdb");
+        this.spillPath = TemporaryFile.tempPathIn(directory, purpose, "rdb");
         this.ceiling = ceiling;
         this.memoryReservation = new MemoryReservation(ceiling);
     }
 
     /// The length above which a string should be spread over several pieces. Four copies of a shorter one fit into the
     /// margin of the ceiling.
-    long stringBytesMax() {
+    long stringSplitThresholdBytes() {
         long bytes = ceiling.bytes();
         return bytes == 0 ? Long.MAX_VALUE : Math.min(bytes / CEILING_SHARE_DIVISOR / 4, (4 << 20) + bytes / 512);
     }
@@ -81,23 +81,24 @@ final class PieceQueue implements AutoCloseable {
             return;
         }
         try {
-            write(piece);
+            spillToFile(piece);
             entries.add(new Entry(null, length));
         } catch (IOException e) {
-            throw failure(e);
+            throw failureException(e);
         } finally {
             piece.release();
         }
     }
 
     private boolean fitsInMemory(long bytes) {
-        long share = ceiling.bytes() == 0 ? MACHINE_MEMORY.bufferBytes() : ceiling.bytes() / CEILING_SHARE_DIVISOR;
+        long share =
+                ceiling.bytes() == 0 ? MACHINE_MEMORY_LIMIT.bufferBytes() : ceiling.bytes() / CEILING_SHARE_DIVISOR;
         return share == 0 || bytes <= MEMORY_BYTES_MIN || (bytes <= share && share <= ceiling.availableBytes());
     }
 
-    private void write(ByteBuf piece) throws IOException {
+    private void spillToFile(ByteBuf piece) throws IOException {
         if (writePosition
-                > (ceiling.bytes() == 0 ? MACHINE_MEMORY.bytes() : FILE_TO_CEILING_RATIO_MAX * ceiling.bytes())) {
+                > (ceiling.bytes() == 0 ? MACHINE_MEMORY_LIMIT.bytes() : FILE_TO_CEILING_RATIO_MAX * ceiling.bytes())) {
             throw new IOException("the file has reached %d bytes".formatted(writePosition));
         }
         long end = writePosition;
@@ -151,7 +152,7 @@ final class PieceQueue implements AutoCloseable {
             }
         } catch (IOException e) {
             piece.release();
-            throw failure(e);
+            throw failureException(e);
         }
         readPosition += length;
         if (readPosition == writePosition) {
@@ -163,20 +164,20 @@ final class PieceQueue implements AutoCloseable {
 
     /// Reserves the memory for an unusually large piece until it is [added][#add(ByteBuf)]; fails if there is none.
     void reserveMemoryFor(long pieceBytes) {
-        boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringBytesMax();
+        boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringSplitThresholdBytes();
         for (int waitedMs = 0; isLarge && !memoryReservation.tryReserveNextStep(pieceBytes); waitedMs++) {
             if (waitedMs == RESERVATION_WAIT_MS_MAX || !ceiling.hasRoom(pieceBytes)) {
-                throw failure("no memory for a command of %d bytes".formatted(pieceBytes));
+                throw failureException("no memory for a command of %d bytes".formatted(pieceBytes));
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
         }
     }
 
-    private UncheckedIOException failure(IOException cause) {
-        return failure("cannot buffer a large value in " + spillPath + ": " + ErrorText.of(cause));
+    private UncheckedIOException failureException(IOException cause) {
+        return failureException("cannot buffer a large value in " + spillPath + ": " + ErrorText.of(cause));
     }
 
-    private static UncheckedIOException failure(String reason) {
+    private static UncheckedIOException failureException(String reason) {
         LOG.log(Level.WARNING, "The snapshot fails: {0}", reason);
         return new UncheckedIOException(reason, new IOException(reason));
     }

@@ -8,17 +8,17 @@ import org.jspecify.annotations.Nullable;
 /// The journal positions in this node's RDB files: the one that was loaded, and the one to save. Safe for any thread.
 final class RdbPositions {
     private final Journal journal;
-    private final Supplier<String> owner;
+    private final Supplier<String> positionOwner;
 
     private volatile @Nullable SavedPosition loadedPosition;
 
     /// The generation of the journal after the start. It changes whenever the data is replaced.
     private volatile long resetGenerationAtStart = -1;
 
-    /// @param owner returns this node's present [SavedPosition#nodeAndShardId()]
-    RdbPositions(Journal journal, Supplier<String> owner) {
+    /// @param positionOwner returns this node's present [SavedPosition#nodeAndShardId()]
+    RdbPositions(Journal journal, Supplier<String> positionOwner) {
         this.journal = journal;
-        this.owner = owner;
+        this.positionOwner = positionOwner;
     }
 
     /// @param found null if the file has no position
@@ -34,10 +34,10 @@ final class RdbPositions {
     /// The position in the file that the start has loaded. It is null if there is none, if it is from another node or
     /// shard, or if the data was replaced since.
     @Nullable
-    SavedPosition ownLoadedPosition() {
+    SavedPosition loadedPositionIfOwn() {
         var found = loadedPosition;
         return found != null
-                        && found.isWrittenBy(owner.get())
+                        && found.isWrittenBy(positionOwner.get())
                         && resetGenerationAtStart == journal.file().resetGeneration()
                 ? found
                 : null;
@@ -45,9 +45,9 @@ final class RdbPositions {
 
     /// Continues the journal from the loaded position, so that neither this node nor its replicas need a full
     /// resynchronization. Does nothing for a [lossy][SavedPosition#asLossy()] file.
-    void continueJournal() {
+    void resumeJournalAtLoadedPosition() {
         var found = loadedPosition;
-        if (found != null && found.nodeAndShardId().equals(owner.get())) {
+        if (found != null && found.nodeAndShardId().equals(positionOwner.get())) {
             journal.resetTo(found.offset(), found.epochs());
             journal.startRecording();
         }
@@ -56,16 +56,16 @@ final class RdbPositions {
     /// Whether the journal does not continue the loaded file, and nothing was written since. That file is then lossy,
     /// or has become the base of a log.
     boolean isUnchangedBase() {
-        return ownLoadedPosition() != null
+        return loadedPositionIfOwn() != null
                 && journal.end() == 0
                 && journal.epochs().starts().isEmpty();
     }
 
     /// The position of the present data.
     SavedPosition currentPosition() {
-        var base = ownLoadedPosition();
+        var base = loadedPositionIfOwn();
         return base != null && isUnchangedBase()
                 ? base
-                : new SavedPosition(owner.get(), journal.end(), journal.epochs());
+                : new SavedPosition(positionOwner.get(), journal.end(), journal.epochs());
     }
 }

@@ -36,10 +36,10 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
     /// A buffer that has reached this size is continued in a new buffer, because a large value may not fit into a
     /// single one.
-    private static final int SPLIT_BYTES = 16 << 20;
+    private static final int SPLIT_THRESHOLD_BYTES = 16 << 20;
 
-    /// Replaces [#SPLIT_BYTES] if the process has a memory limit.
-    private static final int LIMITED_SPLIT_BYTES = 1 << 20;
+    /// Replaces [#SPLIT_THRESHOLD_BYTES] if the process has a memory limit.
+    private static final int SPLIT_BYTES_IF_MEMORY_LIMITED = 1 << 20;
 
     private final Keyspace keyspace;
     private final RdbVersion version;
@@ -73,7 +73,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
             RdbVersion version,
             Path directory,
             MemoryCeiling ceiling) {
-        int splitBytes = ceiling.bytes() == 0 ? SPLIT_BYTES : LIMITED_SPLIT_BYTES;
+        int splitBytes = ceiling.bytes() == 0 ? SPLIT_THRESHOLD_BYTES : SPLIT_BYTES_IF_MEMORY_LIMITED;
         this.snapshotThreadPart = new Part(new PieceQueue(directory, "values-", ceiling), splitBytes);
         this.overwrittenRecords = new OverwrittenRecords<>(
                 purpose -> new Part(new PieceQueue(directory, purpose, ceiling), splitBytes), Part::size);
@@ -98,7 +98,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
         Part(PieceQueue fullPieces, int splitBytes) {
             this.fullPieces = fullPieces;
-            writer.withSplitting(splitBytes, fullPieces.stringBytesMax(), this::enqueue);
+            writer.withSplitting(splitBytes, fullPieces.stringSplitThresholdBytes(), this::enqueue);
         }
 
         /// Appends the positions of the strings and their number to the bytes, because they could fill the heap.
@@ -125,7 +125,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
 
         @Override
         public boolean isFull() {
-            return size() >= BUFFER_FULL_BYTES;
+            return size() >= FLUSH_THRESHOLD_BYTES;
         }
 
         @Override
@@ -193,7 +193,7 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     /// @param base the rewrite for which the file is the base; null for a separate file
     /// @param position the journal position for [SavedPosition]; empty to leave it out
     /// @param libraries source texts of the libraries of functions
-    void begin(String redisVersion, long nowMs, @Nullable Rewrite base, String position, List<byte[]> libraries) {
+    void writeHeader(String redisVersion, long nowMs, @Nullable Rewrite base, String position, List<byte[]> libraries) {
         for (int i = 0; i < keyCountByDb.length; i++) {
             keyCountByDb[i] = keyspace.keyCount(i);
             volatileKeyCountByDb[i] = keyspace.volatileKeyCount(i);
@@ -263,19 +263,19 @@ final class RdbSnapshotEncoder implements SnapshotEncoder {
     }
 
     @Override
-    public void setGrowthListener(LongConsumer listener) {
+    public void setPendingBytesListener(LongConsumer listener) {
         overwrittenRecords.setGrowthListener(listener);
     }
 
     @Override
-    public boolean isOverrun() {
-        return overwrittenRecords.isOverrun();
+    public boolean hasBufferOverflowed() {
+        return overwrittenRecords.hasOverflowed();
     }
 
     /// Takes the next piece. Strings are compressed here, not when records are added, because here no other thread has
     /// to wait for the compression.
     @Override
-    public @Nullable ByteBuf takePiece() {
+    public @Nullable ByteBuf takePendingBytes() {
         var piece = overwrittenRecords.takePiece(part -> part == unfinishedPart, Part::takePiece);
         if (piece == null) {
             piece = snapshotThreadPart.takePiece();

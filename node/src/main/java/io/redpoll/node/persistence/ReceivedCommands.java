@@ -26,7 +26,7 @@ public final class ReceivedCommands implements AutoCloseable {
     }
 
     /// Selects database 0 for the commands that follow.
-    public void begin() throws IOException {
+    public void selectDefaultDatabase() throws IOException {
         file.writeAll("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
     }
 

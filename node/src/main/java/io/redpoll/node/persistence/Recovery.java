@@ -49,7 +49,7 @@ public final class Recovery implements AutoCloseable {
     private final DataReloader reloader;
 
     /// The journal position at the end of an outdated log. It is -1 if the node has not started from one.
-    private volatile long outdatedLogEnd = -1;
+    private volatile long outdatedAofEndPosition = -1;
 
     /// @param shardId the id of this node's present shard
     /// @param keyspaceFactory creates further, empty keyspaces in the same memory
@@ -105,8 +105,8 @@ public final class Recovery implements AutoCloseable {
     /// @param compaction also for the replays of later rollbacks
     /// @return what was found in the append-only file; null if `appendonly` is off
     /// @throws IOException if the files cannot be used as they are; the message says what to do
-    public @Nullable AofLoadResult start(Replay.Compaction compaction) throws IOException {
-        var loaded = loadAtStart(compaction);
+    public @Nullable AofLoadResult recoverAtStartup(Replay.Compaction compaction) throws IOException {
+        var loaded = loadAofOrRdb(compaction);
         keyspace.notifyLoaded();
         rdbPositions.onStartupLoadDone();
         appendOnlyFile.applyDeferredSettings();
@@ -114,14 +114,14 @@ public final class Recovery implements AutoCloseable {
         return loaded;
     }
 
-    private @Nullable AofLoadResult loadAtStart(Replay.Compaction compaction) throws IOException {
+    private @Nullable AofLoadResult loadAofOrRdb(Replay.Compaction compaction) throws IOException {
         TemporaryFile.deleteAbandoned(disk, appendOnlyFile.config().directory());
         var snapshot = snapshotConfig.get();
         if (!appendOnlyFile.config().isAppendOnly()) {
             new OutdatedMark(appendOnlyFile.config(), disk).writeOrWarn(shardId.get());
             if (disk.exists(snapshot.path())) {
                 loader.loadRdb(snapshot, keyspace);
-                rdbPositions.continueJournal();
+                rdbPositions.resumeJournalAtLoadedPosition();
             }
             return null;
         }
@@ -145,7 +145,7 @@ public final class Recovery implements AutoCloseable {
             loaded = loaded.withoutEpochHistory();
         }
         journal.resetTo(loaded.endPosition(), loaded.epochs());
-        outdatedLogEnd = loaded.mayLackRecentWrites() ? loaded.endPosition() : -1;
+        outdatedAofEndPosition = loaded.mayLackRecentWrites() ? loaded.endPosition() : -1;
         if (loaded.commandCount() > 0) {
             rdbPositions.setLoadedPosition(null); // the data is no longer that of the base
         }
@@ -155,7 +155,7 @@ public final class Recovery implements AutoCloseable {
 
     /// The position in the RDB file that was loaded, also as the base of a log; null unless this node has saved it.
     public @Nullable SavedPosition loadedRdbPosition() {
-        return rdbPositions.ownLoadedPosition();
+        return rdbPositions.loadedPositionIfOwn();
     }
 
     /// The current journal position, to be saved in an RDB file. Called while a snapshot begins.
@@ -172,8 +172,8 @@ public final class Recovery implements AutoCloseable {
         if (missingWrites.hasAny()) {
             return "a write of the master could not be applied here, and only the present file has it";
         }
-        boolean waitsWithOutdatedLog =
-                journal.end() == outdatedLogEnd && servingState.masterAddress().isEmpty();
+        boolean waitsWithOutdatedLog = journal.end() == outdatedAofEndPosition
+                && servingState.masterAddress().isEmpty();
         return waitsWithOutdatedLog || rdbPositions.isUnchangedBase()
                 ? "this node waits for an election, and only the present files show the age of its data"
                 : null;
@@ -218,12 +218,12 @@ public final class Recovery implements AutoCloseable {
     /// A temporary file for the commands of a snapshot.
     public ReceivedCommands newReceivedCommands() throws IOException {
         return new ReceivedCommands(
-                disk, TemporaryFile.pathIn(appendOnlyFile.config().directory(), "full-sync-", "aof"));
+                disk, TemporaryFile.tempPathIn(appendOnlyFile.config().directory(), "full-sync-", "aof"));
     }
 
     /// The path for an RDB file from a master.
     public Path receivedRdbPath() {
-        return TemporaryFile.pathIn(appendOnlyFile.config().directory(), "master-", "rdb");
+        return TemporaryFile.tempPathIn(appendOnlyFile.config().directory(), "master-", "rdb");
     }
 
     /// Writes what was appended, and calls fsync.

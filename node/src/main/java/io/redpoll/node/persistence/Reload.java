@@ -56,11 +56,11 @@ public final class Reload {
         runExclusively(this::dumpAndLoadTemporaryFile);
     }
 
-    /// Reloads the data from the append-only file; if [that is not possible][DataReloader#reloadLocked()],
-    /// from a temporary one.
+    /// Reloads the data from the append-only file; if [that is not
+    /// possible][DataReloader#reloadWithSlotsLocked()], from a temporary one.
     public void reloadViaAppendOnlyFile() throws IOException {
         runExclusively(() -> {
-            if (!recovery.reloader().reloadLocked()) {
+            if (!recovery.reloader().reloadWithSlotsLocked()) {
                 dumpAndLoadTemporaryFile();
             }
         });
@@ -79,28 +79,28 @@ public final class Reload {
             Thread.currentThread().interrupt();
             throw new IOException(e);
         }
-        snapshots.beginApplying();
+        snapshots.lockForJournalApply();
         keyspace.locks().lockAll();
         try {
-            snapshots.runExclusively(work); // a promotion appends to the journal without any slot lock
+            snapshots.runJournalChange(work); // a promotion appends to the journal without any slot lock
         } finally {
             keyspace.locks().unlockAll();
-            snapshots.endApplying();
+            snapshots.unlockAfterJournalApply();
             snapshots.releasePermit();
         }
     }
 
     private void dumpAndLoadTemporaryFile() throws IOException {
-        var file = TemporaryFile.pathIn(directory.get(), "reload-", "aof");
+        var file = TemporaryFile.tempPathIn(directory.get(), "reload-", "aof");
         try {
-            loadAndSwap(file, write(file));
+            loadAndSwap(file, dumpAsCommands(file));
         } finally {
             Files.deleteIfExists(file);
         }
     }
 
     /// Writes all data as commands. Returns the length of each piece, which has complete commands only.
-    private List<Integer> write(Path file) throws IOException {
+    private List<Integer> dumpAsCommands(Path file) throws IOException {
         var pieces = new ArrayList<Integer>();
         var encoder = recovery.newRespEncoder();
         try (var out = PrivateFiles.open(
@@ -120,7 +120,7 @@ public final class Reload {
     }
 
     private static void writePendingPieces(RespSnapshotEncoder encoder, FileChannel out, List<Integer> pieceLengths) {
-        for (var piece = encoder.takePiece(); piece != null; piece = encoder.takePiece()) {
+        for (var piece = encoder.takePendingBytes(); piece != null; piece = encoder.takePendingBytes()) {
             try {
                 var bytes = piece.nioBuffer();
                 pieceLengths.add(bytes.remaining());

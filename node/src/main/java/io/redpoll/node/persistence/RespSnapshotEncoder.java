@@ -58,13 +58,13 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
 
         @Override
         public boolean isFull() {
-            return size() >= BUFFER_FULL_BYTES;
+            return size() >= FLUSH_THRESHOLD_BYTES;
         }
 
         @Override
         public void onString(int keysDatabase, Slice key, Slice value, long expiresAtMs, int mark) {
             writeSelectIfNeeded(keysDatabase);
-            if (value.length() > pieces.stringBytesMax()) {
+            if (value.length() > pieces.stringSplitThresholdBytes()) {
                 keyCommandWriter.writeStringInParts(key, value, expiresAtMs, PIECE_BYTES);
             } else {
                 keyCommandWriter.onString(keysDatabase, key, value, expiresAtMs, mark);
@@ -168,19 +168,19 @@ public final class RespSnapshotEncoder implements SnapshotEncoder {
     }
 
     @Override
-    public @Nullable ByteBuf takePiece() {
+    public @Nullable ByteBuf takePendingBytes() {
         var piece = snapshotThreadPart.takePiece();
         return piece != null ? piece : overwrittenRecords.takePiece(_ -> true, Part::takePiece);
     }
 
     @Override
-    public void setGrowthListener(LongConsumer listener) {
+    public void setPendingBytesListener(LongConsumer listener) {
         overwrittenRecords.setGrowthListener(listener);
     }
 
     @Override
-    public boolean isOverrun() {
-        return overwrittenRecords.isOverrun();
+    public boolean hasBufferOverflowed() {
+        return overwrittenRecords.hasOverflowed();
     }
 
     @Override

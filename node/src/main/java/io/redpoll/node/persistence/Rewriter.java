@@ -74,12 +74,12 @@ public final class Rewriter implements AutoCloseable {
     private final AtomicInteger consecutiveFailures = new AtomicInteger();
 
     /// Like `consecutiveFailures`, with the cancelled rewrites.
-    private final AtomicInteger consecutiveUnfinished = new AtomicInteger();
+    private final AtomicInteger consecutiveUnfinishedRewrites = new AtomicInteger();
 
-    private volatile long lastFailedNs;
-    private volatile long beganNs;
+    private volatile long lastFailedAtNs;
+    private volatile long startedAtNs;
     private volatile long lastDurationSeconds = -1;
-    private volatile long lastEndedMs;
+    private volatile long lastEndedAtMs;
     private final LongAdder completedCount = new LongAdder();
 
     /// @param redisVersion the server version that is written into files
@@ -100,8 +100,8 @@ public final class Rewriter implements AutoCloseable {
         this.snapshots = snapshots;
         this.clock = clock;
         this.monotonicClock = monotonicClock;
-        this.lastEndedMs = clock.nowMs();
-        this.beganNs = monotonicClock.nowNs();
+        this.lastEndedAtMs = clock.nowMs();
+        this.startedAtNs = monotonicClock.nowNs();
     }
 
     /// Begins a rewrite if the file has grown enough, or if it is not valid without one. After three failures, the next
@@ -132,7 +132,7 @@ public final class Rewriter implements AutoCloseable {
     private boolean isBackingOff() {
         int extraFailures = consecutiveFailures.get() - FAILURES_BEFORE_BACKOFF;
         return extraFailures >= 0
-                && monotonicClock.nowNs() - lastFailedNs
+                && monotonicClock.nowNs() - lastFailedAtNs
                         < Math.min(BACKOFF_NS_MAX, BACKOFF_NS_MIN << Math.min(extraFailures, Byte.SIZE));
     }
 
@@ -141,8 +141,8 @@ public final class Rewriter implements AutoCloseable {
     public boolean isRateLimited() {
         var writer = recovery.appendOnlyFile().writer();
         int leftoverFiles = writer == null ? 0 : writer.incrementCount() - 1; // also those from before a restart
-        int extraFailures = Math.max(consecutiveUnfinished.get(), leftoverFiles) - UNFINISHED_REWRITES_MAX;
-        return extraFailures > 0 && monotonicClock.nowNs() - beganNs < TimeUnit.SECONDS.toNanos(extraFailures);
+        int extraFailures = Math.max(consecutiveUnfinishedRewrites.get(), leftoverFiles) - UNFINISHED_REWRITES_MAX;
+        return extraFailures > 0 && monotonicClock.nowNs() - startedAtNs < TimeUnit.SECONDS.toNanos(extraFailures);
     }
 
     /// Begins a rewrite.
@@ -181,7 +181,7 @@ public final class Rewriter implements AutoCloseable {
             isRequested = false;
             return;
         }
-        begin();
+        markRunning();
         runToCompletion(() -> {
             var writer = recovery.writerForRewrite();
             var begun = new Rewrite[1];
@@ -189,7 +189,7 @@ public final class Rewriter implements AutoCloseable {
             var content = asRdb ? newRdbEncoder() : recovery.newRespEncoder();
             var snapshot = snapshots.begin(content, () -> {
                 begun[0] = writer.begin(asRdb);
-                begin(content, begun[0]);
+                writeBaseHeader(content, begun[0]);
             });
             writeAndCommitBase(begun[0], content, snapshot);
         });
@@ -198,11 +198,11 @@ public final class Rewriter implements AutoCloseable {
     /// Completes a rewrite that began when a full resynchronization replaced the data. Call this method after
     /// [SnapshotStarter#tryAcquirePermit(long)], before anything else is applied. It calls
     /// [SnapshotStarter#releasePermit()] when the rewrite has ended.
-    public void completeAfterReplacement(Rewrite rewrite) {
-        begin();
+    public void completeRewriteAfterFullSync(Rewrite rewrite) {
+        markRunning();
         try {
             var content = rewrite.isRdb() ? newRdbEncoder() : recovery.newRespEncoder();
-            var snapshot = snapshots.begin(content, () -> begin(content, rewrite));
+            var snapshot = snapshots.begin(content, () -> writeBaseHeader(content, rewrite));
             backgroundExecutor.execute(() -> runToCompletion(() -> writeAndCommitBase(rewrite, content, snapshot)));
         } catch (RuntimeException e) {
             runToCompletion(() -> {
@@ -234,8 +234,8 @@ public final class Rewriter implements AutoCloseable {
     }
 
     /// Begins a rewrite of the append-only file at the moment when a full resynchronization replaces the data.
-    /// The caller holds all slot locks, and calls [#completeAfterReplacement(Rewrite)] afterwards.
-    public Rewrite beginAtReplacement(AofWriter writer) {
+    /// The caller holds all slot locks, and calls [#completeRewriteAfterFullSync(Rewrite)] afterwards.
+    public Rewrite beginRewriteForFullSync(AofWriter writer) {
         return writer.begin(snapshotConfig.get().usesRdbPreamble());
     }
 
@@ -250,10 +250,10 @@ public final class Rewriter implements AutoCloseable {
                 MemoryCeiling.PROCESS);
     }
 
-    private void begin(SnapshotEncoder encoder, Rewrite rewrite) {
+    private void writeBaseHeader(SnapshotEncoder encoder, Rewrite rewrite) {
         switch (encoder) {
             case RdbSnapshotEncoder rdb ->
-                rdb.begin(
+                rdb.writeHeader(
                         redisVersion,
                         clock.nowMs(),
                         rewrite,
@@ -264,13 +264,13 @@ public final class Rewriter implements AutoCloseable {
         }
     }
 
-    private void begin() {
+    private void markRunning() {
         isFreshRewriteRunning = isFreshRewriteWanted;
         isFreshRewriteWanted = false;
         isRunning = true;
         isRequested = false;
         isCancelled = isClosed;
-        beganNs = monotonicClock.nowNs();
+        startedAtNs = monotonicClock.nowNs();
     }
 
     private void writeAndCommitBase(Rewrite rewrite, SnapshotEncoder encoder, Snapshot snapshot) throws IOException {
@@ -281,11 +281,11 @@ public final class Rewriter implements AutoCloseable {
         var sum = new RdbFileWriter.Checksum(
                 rewrite.isRdb() && snapshotConfig.get().usesChecksums());
         try {
-            boolean isComplete =
-                    snapshots.write(snapshot, encoder, piece -> sum.write(piece, rewrite.baseFileChannel()), true);
+            boolean isComplete = snapshots.writeSnapshot(
+                    snapshot, encoder, piece -> sum.write(piece, rewrite.baseFileChannel()), true);
             if (!isComplete) {
                 var reason = isCancelled ? "something else needs the disk" : "the keyspace was emptied meanwhile";
-                if (!recovery.appendOnlyFile().isFileComplete()) {
+                if (!recovery.appendOnlyFile().fileContainsAllData()) {
                     isCancelled = true; // no write is on disk until a rewrite succeeds, so the next one must not wait
                 }
                 throw new IllegalStateException(reason);
@@ -299,7 +299,7 @@ public final class Rewriter implements AutoCloseable {
                     "Append-only file rewritten: %,d keys as of position %d, in %.3f seconds",
                     encoder.recordCount(),
                     rewrite.journalPosition(),
-                    (monotonicClock.nowNs() - beganNs) / 1e9));
+                    (monotonicClock.nowNs() - startedAtNs) / 1e9));
         } catch (IOException | RuntimeException | Error e) {
             rewrite.abort();
             throw e;
@@ -312,19 +312,19 @@ public final class Rewriter implements AutoCloseable {
     /// Publishes the result and releases the permit in one step. So a client that sees the result can begin the
     /// next snapshot at once.
     private synchronized void publishResult(boolean failed) {
-        lastDurationSeconds = (monotonicClock.nowNs() - beganNs) / 1_000_000_000;
+        lastDurationSeconds = (monotonicClock.nowNs() - startedAtNs) / 1_000_000_000;
         hasLastRewriteFailed = failed;
         if (failed && isFreshRewriteRunning) {
             isFreshRewriteWanted = true;
         }
-        consecutiveUnfinished.set(failed ? consecutiveUnfinished.get() + 1 : 0);
+        consecutiveUnfinishedRewrites.set(failed ? consecutiveUnfinishedRewrites.get() + 1 : 0);
         if (!failed) {
             consecutiveFailures.set(0);
-            lastEndedMs = clock.nowMs();
+            lastEndedAtMs = clock.nowMs();
             completedCount.increment();
         } else if (!isCancelled) {
             consecutiveFailures.incrementAndGet();
-            lastFailedNs = monotonicClock.nowNs();
+            lastFailedAtNs = monotonicClock.nowNs();
         }
         isRunning = false;
         snapshots.releasePermit();
@@ -364,12 +364,12 @@ public final class Rewriter implements AutoCloseable {
 
     /// How long the current rewrite has taken so far; −1 if there is none.
     public long currentDurationSeconds() {
-        return isRunning ? (monotonicClock.nowNs() - beganNs) / 1_000_000_000 : -1;
+        return isRunning ? (monotonicClock.nowNs() - startedAtNs) / 1_000_000_000 : -1;
     }
 
     /// When the file was last rewritten, or the node started.
-    public long lastEndedMs() {
-        return lastEndedMs;
+    public long lastEndedAtMs() {
+        return lastEndedAtMs;
     }
 
     /// Number of completed rewrites.

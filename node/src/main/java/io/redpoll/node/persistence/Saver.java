@@ -76,7 +76,7 @@ public final class Saver implements AutoCloseable {
     private static final int ATTEMPTS_MAX = 10;
 
     /// Room for a copy, for the data that a master sends, and for a new append-only file.
-    private static final int FREE_SPACE_FACTOR_MIN = 3;
+    private static final int FREE_SPACE_TO_DATA_RATIO_MIN = 3;
 
     private final Supplier<SnapshotConfig> config;
     private final Supplier<EvictionPolicy> evictionPolicy;
@@ -102,10 +102,10 @@ public final class Saver implements AutoCloseable {
     private volatile @Nullable Snapshot currentSnapshot;
     private volatile @Nullable RdbSnapshotEncoder currentEncoder;
     private volatile boolean hasLastSaveFailed;
-    private volatile long beganNs;
+    private volatile long startedAtNs;
     private volatile long lastDurationSeconds = -1;
-    private volatile long lastSavedMs;
-    private volatile long lastSavedNs;
+    private volatile long lastSavedAtMs;
+    private volatile long lastSavedAtNs;
     private volatile long changeCountAtLastSave;
     private volatile long flushCountAtLastSave;
     private final LongAdder completedCount = new LongAdder();
@@ -139,8 +139,8 @@ public final class Saver implements AutoCloseable {
         this.monotonicClock = monotonicClock;
         this.servingState = servingState;
         this.isAutoSaveSuspended = isAutoSaveSuspended;
-        this.lastSavedMs = clock.nowMs();
-        this.lastSavedNs = monotonicClock.nowNs();
+        this.lastSavedAtMs = clock.nowMs();
+        this.lastSavedAtNs = monotonicClock.nowNs();
     }
 
     /// Called after loading, because loaded data does not count as changed.
@@ -149,24 +149,24 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Begins a snapshot if one is due by `save`. Called periodically.
-    public void beginIfDue() {
+    public void startBackgroundSaveIfDue() {
         if (isRunning || isScheduled || !savesAutomatically()) {
             return;
         }
-        long changes = changes();
+        long changes = changesSinceLastSave();
         long nowNs = monotonicClock.nowNs();
-        if (hasLastSaveFailed && nowNs - beganNs <= RETRY_DELAY_NS) {
+        if (hasLastSaveFailed && nowNs - startedAtNs <= RETRY_DELAY_NS) {
             return;
         }
         if (keyspace.flushAllCount() != flushCountAtLastSave) {
-            begin(() -> {}); // as in Redis: after a crash, the old data would be back
+            tryStartBackgroundSave(() -> {}); // as in Redis: after a crash, the old data would be back
             return;
         }
         for (var point : config.get().savePoints()) {
             if (changes >= point.changes()
                     && changes > 0
-                    && nowNs - lastSavedNs > TimeUnit.SECONDS.toNanos(point.seconds())) {
-                if (begin(() -> {})) {
+                    && nowNs - lastSavedAtNs > TimeUnit.SECONDS.toNanos(point.seconds())) {
+                if (tryStartBackgroundSave(() -> {})) {
                     LOG.log(Level.INFO, "{0} changes in {1} seconds. Saving...", new Object[] {
                         Long.toString(changes), Integer.toString(point.seconds())
                     });
@@ -180,7 +180,7 @@ public final class Saver implements AutoCloseable {
     ///
     /// @param onSnapshotStart called at the moment when the snapshot is taken
     /// @return false if a snapshot is being made
-    public boolean begin(Runnable onSnapshotStart) {
+    public boolean tryStartBackgroundSave(Runnable onSnapshotStart) {
         try {
             if (!snapshots.tryAcquirePermit(0)) {
                 return false;
@@ -195,13 +195,13 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Saves in the background once no other snapshot is being made.
-    public void schedule() {
+    public void scheduleBackgroundSave() {
         isScheduled = true;
         if (isAwaitingPermit.getAndSet(true)) {
             return;
         }
         backgroundExecutor.execute(() -> {
-            boolean hasPermit = acquirePermit();
+            boolean hasPermit = acquireSnapshotPermit();
             isAwaitingPermit.set(false);
             if (!hasPermit) {
                 isScheduled = false;
@@ -220,7 +220,7 @@ public final class Saver implements AutoCloseable {
             isRunning = true;
             isScheduled = false;
             LOG.log(Level.INFO, "Background saving started");
-            saved = write(onSnapshotStart, true);
+            saved = saveWithRetries(onSnapshotStart, true);
             LOG.log(
                     saved != null ? Level.INFO : Level.WARNING,
                     saved != null ? "Background saving terminated with success" : "Background saving error");
@@ -241,12 +241,12 @@ public final class Saver implements AutoCloseable {
     /// Saves, and returns when that is done; waits until no other snapshot is being made.
     ///
     /// @return false if it failed; the log says why
-    public boolean save() {
-        if (!acquirePermit()) {
+    public boolean saveBlocking() {
+        if (!acquireSnapshotPermit()) {
             return false;
         }
         try {
-            return writeAndWait();
+            return saveAndRecordResult();
         } finally {
             snapshots.releasePermit();
         }
@@ -258,19 +258,19 @@ public final class Saver implements AutoCloseable {
     public boolean saveBeforeShutdown() {
         cancelCurrentSnapshot();
         try {
-            snapshots.acquireForFinalSave();
+            snapshots.acquireForShutdownSave();
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return false;
         }
         try {
-            return writeAndWait();
+            return saveAndRecordResult();
         } finally {
-            snapshots.releaseAfterFinalSave();
+            snapshots.releaseAfterShutdownSave();
         }
     }
 
-    private boolean acquirePermit() {
+    private boolean acquireSnapshotPermit() {
         try {
             return snapshots.tryAcquirePermit(PERMIT_WAIT_MS_MAX);
         } catch (InterruptedException e) {
@@ -279,19 +279,19 @@ public final class Saver implements AutoCloseable {
         }
     }
 
-    private boolean writeAndWait() {
-        var saved = write(() -> {}, false);
+    private boolean saveAndRecordResult() {
+        var saved = saveWithRetries(() -> {}, false);
         recordResult(saved, false);
         return saved != null;
     }
 
     /// The keyspace's counters at the moment of a snapshot that is on disk.
-    private record Saved(long changes, long flushes) {}
+    private record Saved(long changeCount, long flushCount) {}
 
     /// Returns null if no file was saved; the log says why.
-    private @Nullable Saved write(Runnable onSnapshotStart, boolean isThrottled) {
+    private @Nullable Saved saveWithRetries(Runnable onSnapshotStart, boolean isThrottled) {
         isCancelRequested = false;
-        beganNs = monotonicClock.nowNs();
+        startedAtNs = monotonicClock.nowNs();
         var wasCalled = new boolean[1];
         Runnable callOnce = () -> {
             if (!wasCalled[0]) {
@@ -341,7 +341,7 @@ public final class Saver implements AutoCloseable {
     /// Returns null if the snapshot was cancelled, or if the databases were emptied meanwhile.
     private @Nullable Saved attemptSave(Runnable onSnapshotStart, boolean isThrottled) throws IOException {
         var settings = config.get();
-        var temporary = TemporaryFile.pathIn(settings.directory(), "", "rdb");
+        var temporary = TemporaryFile.tempPathIn(settings.directory(), "", "rdb");
         var countersAtStart = new Saved[1];
         var version = settings.rdbVersion();
         try (var rdb = newEncoder(settings, version);
@@ -352,7 +352,7 @@ public final class Saver implements AutoCloseable {
                         .map(exact -> version.fieldExpiryFormat() == FieldTimes.NONE ? exact.asLossy() : exact)
                         .map(SavedPosition::toAuxValue)
                         .orElse("");
-                rdb.begin(redisVersion, clock.nowMs(), null, saved, libraries.get());
+                rdb.writeHeader(redisVersion, clock.nowMs(), null, saved, libraries.get());
                 countersAtStart[0] = new Saved(keyspace.changeCount(), keyspace.flushAllCount());
             });
             currentEncoder = rdb;
@@ -361,7 +361,7 @@ public final class Saver implements AutoCloseable {
                 snapshot.cancel();
             }
             onSnapshotStart.run();
-            if (!snapshots.write(snapshot, rdb, file::write, isThrottled)) {
+            if (!snapshots.writeSnapshot(snapshot, rdb, file::write, isThrottled)) {
                 return null;
             }
             file.syncAndRename();
@@ -400,11 +400,11 @@ public final class Saver implements AutoCloseable {
     /// replaced.
     ///
     /// @throws IOException also if the copy could take the room that the next snapshots need
-    public @Nullable Path replaceCopy(String prefix, BooleanSupplier isCancelled)
+    public @Nullable Path saveReplacingLastCopy(String prefix, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
         var settings = config.get();
         try (var space = disk.openReservedSpace(settings.directory())) {
-            if (space.freeBytes() < FREE_SPACE_FACTOR_MIN * keyspace.usedMemory()) {
+            if (space.freeBytes() < FREE_SPACE_TO_DATA_RATIO_MIN * keyspace.usedMemory()) {
                 throw new IOException("the disk has too little room");
             }
         }
@@ -423,18 +423,18 @@ public final class Saver implements AutoCloseable {
         try (var rdb = newEncoder(settings, settings.rdbVersion());
                 var file = new RdbFileWriter(
                         disk,
-                        TemporaryFile.pathIn(settings.directory(), prefix, "rdb"),
+                        TemporaryFile.tempPathIn(settings.directory(), prefix, "rdb"),
                         path,
                         settings.usesChecksums())) {
             var snapshot =
-                    snapshots.begin(rdb, () -> rdb.begin(redisVersion, clock.nowMs(), null, "", libraries.get()));
+                    snapshots.begin(rdb, () -> rdb.writeHeader(redisVersion, clock.nowMs(), null, "", libraries.get()));
             SnapshotFileWriter.Pieces pieces = piece -> {
                 if (isCancelled.getAsBoolean()) {
                     snapshot.cancel();
                 }
                 file.write(piece);
             };
-            if (!snapshots.write(snapshot, rdb, pieces, false)) {
+            if (!snapshots.writeSnapshot(snapshot, rdb, pieces, false)) {
                 return null;
             }
             file.syncAndRename();
@@ -473,22 +473,23 @@ public final class Saver implements AutoCloseable {
     /// @param isCancelled returns true to cancel; checked while waiting for another snapshot, and periodically
     ///     while the file is written
     /// @return null if the snapshot was cancelled
-    public @Nullable FileChannel write(Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled)
+    public @Nullable FileChannel writeForReplica(
+            Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
-        return write(contents, _ -> true, onSnapshotStart, isCancelled);
+        return writeForReplica(contents, _ -> true, onSnapshotStart, isCancelled);
     }
 
     /// An additional condition to wait for before the snapshot is taken. No other snapshot can be made during the wait.
     @FunctionalInterface
     public interface Readiness {
         /// Waits until the snapshot can be made; false after a timeout.
-        boolean await(long milliseconds) throws InterruptedException;
+        boolean awaitReady(long milliseconds) throws InterruptedException;
     }
 
-    /// Like [#write(Contents, Runnable, BooleanSupplier)], for a caller that chooses the moment itself.
+    /// Like [#writeForReplica(Contents, Runnable, BooleanSupplier)], for a caller that chooses the moment itself.
     ///
     /// @param readiness polled as soon as no other snapshot is being made
-    public @Nullable FileChannel write(
+    public @Nullable FileChannel writeForReplica(
             Contents contents, Readiness readiness, Runnable onSnapshotStart, BooleanSupplier isCancelled)
             throws IOException, InterruptedException {
         while (!snapshots.tryAcquirePermit(PERMIT_POLL_MS)) {
@@ -498,15 +499,15 @@ public final class Saver implements AutoCloseable {
         }
         try {
             isCancelRequested = false;
-            while (!readiness.await(PERMIT_POLL_MS)) {
-                if (isCancelRequested || snapshots.isFinalSave() || isCancelled.getAsBoolean()) {
+            while (!readiness.awaitReady(PERMIT_POLL_MS)) {
+                if (isCancelRequested || snapshots.isShutdownSavePending() || isCancelled.getAsBoolean()) {
                     return null;
                 }
             }
             for (int attempt = 0;
                     attempt < ATTEMPTS_MAX && !isCancelRequested && !isCancelled.getAsBoolean();
                     attempt++) {
-                var file = writeUnnamedFile(contents, onSnapshotStart, isCancelled);
+                var file = writeUnlinkedFile(contents, onSnapshotStart, isCancelled);
                 if (file != null) {
                     return file;
                 }
@@ -518,17 +519,17 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Returns null if the snapshot was cancelled, or the databases were emptied meanwhile.
-    private @Nullable FileChannel writeUnnamedFile(
+    private @Nullable FileChannel writeUnlinkedFile(
             Contents contents, Runnable onSnapshotStart, BooleanSupplier isCancelled) throws IOException {
         var settings = config.get();
-        var path = TemporaryFile.pathIn(settings.directory(), "replica-", "rdb");
+        var path = TemporaryFile.tempPathIn(settings.directory(), "replica-", "rdb");
         var file = FileChannel.open(
                 path, UNLINKED_FILE_OPTIONS, PosixFilePermissions.asFileAttribute(PrivateFiles.OWNER_ONLY));
         boolean isComplete = false;
         try (var rdb = newEncoder(settings, contents.version())) {
             var sum = new RdbFileWriter.Checksum(settings.usesChecksums());
             var snapshot = snapshots.begin(contents.includesKeys() ? rdb : DISCARDING_SINK, () -> {
-                rdb.begin(
+                rdb.writeHeader(
                         redisVersion,
                         clock.nowMs(),
                         null,
@@ -543,7 +544,7 @@ public final class Saver implements AutoCloseable {
                 }
                 sum.write(piece, file);
             };
-            isComplete = snapshots.write(snapshot, rdb, pieces, true);
+            isComplete = snapshots.writeSnapshot(snapshot, rdb, pieces, true);
             if (isComplete) {
                 sum.writeChecksum(file);
                 warnOfLostFieldExpiry(rdb);
@@ -564,23 +565,23 @@ public final class Saver implements AutoCloseable {
     /// @param isFailure whether that counts as a failure; if not, the result of the snapshot before stays
     private synchronized void recordResult(@Nullable Saved saved, boolean isFailure) {
         if (saved != null) {
-            changeCountAtLastSave = saved.changes();
-            flushCountAtLastSave = saved.flushes();
-            lastSavedMs = clock.nowMs();
-            lastSavedNs = monotonicClock.nowNs();
+            changeCountAtLastSave = saved.changeCount();
+            flushCountAtLastSave = saved.flushCount();
+            lastSavedAtMs = clock.nowMs();
+            lastSavedAtNs = monotonicClock.nowNs();
             completedCount.increment();
         }
         boolean failed = saved == null && (hasLastSaveFailed || isFailure);
-        updateWriteRestriction(failed);
+        updateWriteRefusal(failed);
         hasLastSaveFailed = failed;
     }
 
     /// Refuses writes or accepts them again, depending on the result of the last snapshot and on the configuration.
-    public synchronized void updateWriteRestriction() {
-        updateWriteRestriction(hasLastSaveFailed);
+    public synchronized void updateWriteRefusal() {
+        updateWriteRefusal(hasLastSaveFailed);
     }
 
-    private void updateWriteRestriction(boolean failed) {
+    private void updateWriteRefusal(boolean failed) {
         var settings = config.get();
         if (failed && settings.stopsWritesOnError() && !settings.savePoints().isEmpty()) {
             servingState.addRestrictions(ServingState.SAVE_FAILED);
@@ -610,12 +611,12 @@ public final class Saver implements AutoCloseable {
 
     /// How long the current save in the background has taken so far; −1 if there is none.
     public long currentDurationSeconds() {
-        return isRunning ? (monotonicClock.nowNs() - beganNs) / 1_000_000_000 : -1;
+        return isRunning ? (monotonicClock.nowNs() - startedAtNs) / 1_000_000_000 : -1;
     }
 
     /// When the data was last saved, or the node started.
-    public long lastSavedMs() {
-        return lastSavedMs;
+    public long lastSavedAtMs() {
+        return lastSavedAtMs;
     }
 
     /// Number of completed saves.
@@ -624,7 +625,7 @@ public final class Saver implements AutoCloseable {
     }
 
     /// Changes since the last save.
-    public long changes() {
+    public long changesSinceLastSave() {
         return keyspace.changeCount() - changeCountAtLastSave;
     }
 

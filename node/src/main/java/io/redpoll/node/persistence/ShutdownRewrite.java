@@ -15,9 +15,9 @@ public final class ShutdownRewrite {
 
     private final Recovery recovery;
     private final Rewriter rewriter;
-    private boolean isWaiting;
-    private boolean isAborted;
-    private boolean isSkipped;
+    private boolean isWaitingForRewrite;
+    private boolean isWaitAborted;
+    private boolean isWaitSkipped;
 
     public ShutdownRewrite(Recovery recovery, Rewriter rewriter) {
         this.recovery = recovery;
@@ -29,7 +29,7 @@ public final class ShutdownRewrite {
     /// @param isForced whether to return at once instead, and accept the loss of data
     /// @return false if the process must keep running, because both rewrites failed or the wait was aborted
     public synchronized boolean awaitCompleteFile(boolean isForced) throws InterruptedException {
-        if (recovery.appendOnlyFile().isFileComplete()) {
+        if (recovery.appendOnlyFile().fileContainsAllData()) {
             return true;
         }
         if (isForced) {
@@ -40,26 +40,26 @@ public final class ShutdownRewrite {
                 Level.INFO,
                 "Writing initial AOF before shutting down: without it, a restart would load older data."
                         + " SHUTDOWN ABORT cancels the shutdown");
-        isAborted = false;
-        isSkipped = false;
-        isWaiting = true;
+        isWaitAborted = false;
+        isWaitSkipped = false;
+        isWaitingForRewrite = true;
         try {
             return awaitRewrite();
         } finally {
-            isWaiting = false;
+            isWaitingForRewrite = false;
         }
     }
 
     private synchronized boolean awaitRewrite() throws InterruptedException {
         boolean hasRetried = false;
-        while (!isAborted) {
-            if (isSkipped) {
+        while (!isWaitAborted) {
+            if (isWaitSkipped) {
                 LOG.log(Level.WARNING, "Writing initial AOF. Exit anyway.");
                 return true;
             }
             // Read this before checking the file, because the file becomes complete shortly before the rewrite ends.
             boolean isOver = !rewriter.isRunning();
-            if (recovery.appendOnlyFile().isFileComplete()
+            if (recovery.appendOnlyFile().fileContainsAllData()
                     || (isOver && recovery.missingWrites().hasAny())) { // no rewrite can begin then
                 return true;
             }
@@ -79,15 +79,15 @@ public final class ShutdownRewrite {
 
     /// Makes an [#awaitCompleteFile(boolean)] in progress return as if it had been forced.
     public synchronized void skipWait() {
-        isSkipped = true;
+        isWaitSkipped = true;
     }
 
     /// Ends [#awaitCompleteFile(boolean)] early.
     ///
     /// @return whether it was in progress
     public synchronized boolean abortWait() {
-        isAborted |= isWaiting;
+        isWaitAborted |= isWaitingForRewrite;
         notifyAll();
-        return isWaiting;
+        return isWaitingForRewrite;
     }
 }

@@ -46,7 +46,7 @@ final class SnapshotFileWriter {
         this.pieceWriter = pieceWriter;
         this.isThrottled = isThrottled;
         this.onPendingBytes = onPendingBytes;
-        encoder.setGrowthListener(onPendingBytes);
+        encoder.setPendingBytesListener(onPendingBytes);
     }
 
     /// Returns when the file is complete.
@@ -54,17 +54,17 @@ final class SnapshotFileWriter {
     /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
     /// @throws IOException if the file cannot be written, or a [SnapshotOverrunException]
-    boolean run() throws IOException {
+    boolean writeFile() throws IOException {
         boolean isComplete;
         try {
             isComplete = snapshot.saveRemainingRecords(this::writeFullPieces);
         } catch (UncheckedIOException e) {
             throw e.getCause();
         } finally {
-            encoder.setGrowthListener(bytes -> {});
+            encoder.setPendingBytesListener(bytes -> {});
             onPendingBytes.accept(0);
         }
-        if (encoder.isOverrun()) {
+        if (encoder.hasBufferOverflowed()) {
             throw new SnapshotOverrunException();
         }
         if (isComplete) {
@@ -76,7 +76,7 @@ final class SnapshotFileWriter {
     }
 
     private void writeFullPieces() {
-        if (encoder.isOverrun()) {
+        if (encoder.hasBufferOverflowed()) {
             snapshot.cancel();
             return;
         }
@@ -86,7 +86,7 @@ final class SnapshotFileWriter {
         try {
             do {
                 writePiece();
-            } while (encoder.pendingBytes() > PIECE_BYTES && !encoder.isOverrun());
+            } while (encoder.pendingBytes() > PIECE_BYTES && !encoder.hasBufferOverflowed());
             onPendingBytes.accept(encoder.pendingBytes());
             if (isThrottled) {
                 LockSupport.parkNanos(THROTTLE_PAUSE_NS);
@@ -107,7 +107,7 @@ final class SnapshotFileWriter {
     }
 
     private void writePiece() throws IOException {
-        var piece = encoder.takePiece();
+        var piece = encoder.takePendingBytes();
         if (piece != null) {
             try {
                 pieceWriter.write(piece);

@@ -13,19 +13,19 @@ import org.jspecify.annotations.Nullable;
 /// Begins snapshots: one at a time, and only at a moment when the keyspace matches the journal.
 ///
 /// On a master, the slot locks ensure the second condition, because a change and its record are made under one
-/// lock. A replica appends what it received and then applies it; it does so between [#beginApplying()] and
-/// [#endApplying()], and no snapshot begins between the two. Safe for any thread.
+/// lock. A replica appends what it received and then applies it; it does so between [#lockForJournalApply()] and
+/// [#unlockAfterJournalApply()], and no snapshot begins between the two. Safe for any thread.
 public final class SnapshotStarter {
-    private static final long CANCEL_PERIOD_MS = 10;
+    private static final long CANCEL_RETRY_INTERVAL_MS = 10;
 
     private final Keyspace keyspace;
     private final FileProgress fileProgress;
-    private final Semaphore permit = new Semaphore(1, true);
-    private final ReentrantLock applyLock = new ReentrantLock();
+    private final Semaphore snapshotPermit = new Semaphore(1, true);
+    private final ReentrantLock journalApplyLock = new ReentrantLock();
     private volatile @Nullable Snapshot currentSnapshot;
 
     /// Whether the final save before shutdown is waiting or running. No other snapshot may delay it.
-    private volatile boolean isFinalSave;
+    private volatile boolean isShutdownSavePending;
 
     /// @param fileProgress receives the number of snapshot bytes that are waiting to be written
     public SnapshotStarter(Keyspace keyspace, FileProgress fileProgress) {
@@ -38,12 +38,12 @@ public final class SnapshotStarter {
     /// @param isThrottled see [SnapshotFileWriter]
     /// @return false if the snapshot was cancelled, or the databases were emptied: the file cannot be
     ///     used then
-    boolean write(
+    boolean writeSnapshot(
             Snapshot snapshot, SnapshotEncoder encoder, SnapshotFileWriter.Pieces pieceWriter, boolean isThrottled)
             throws IOException {
         return new SnapshotFileWriter(
                         snapshot, encoder, pieceWriter, isThrottled, fileProgress::setPendingSnapshotBytes)
-                .run();
+                .writeFile();
     }
 
     /// Acquires the permit for a snapshot: waits until no other is in progress, and then keeps others from
@@ -51,11 +51,11 @@ public final class SnapshotStarter {
     ///
     /// @return false after a timeout
     public boolean tryAcquirePermit(long milliseconds) throws InterruptedException {
-        if (!permit.tryAcquire(milliseconds, TimeUnit.MILLISECONDS)) {
+        if (!snapshotPermit.tryAcquire(milliseconds, TimeUnit.MILLISECONDS)) {
             return false;
         }
-        if (isFinalSave) {
-            permit.release();
+        if (isShutdownSavePending) {
+            snapshotPermit.release();
             return false;
         }
         return true;
@@ -63,19 +63,19 @@ public final class SnapshotStarter {
 
     /// Whether a thread waits for the snapshot in progress to end.
     public boolean hasWaiters() {
-        return permit.hasQueuedThreads() || isFinalSave;
+        return snapshotPermit.hasQueuedThreads() || isShutdownSavePending;
     }
 
     /// Whether the final save before shutdown is waiting or running.
-    boolean isFinalSave() {
-        return isFinalSave;
+    boolean isShutdownSavePending() {
+        return isShutdownSavePending;
     }
 
     /// Cancels any snapshot in progress, and returns when it has ended. From now on, only the caller can begin a
-    /// snapshot, until [#releaseAfterFinalSave()]. Used for the final save before shutdown.
-    public void acquireForFinalSave() throws InterruptedException {
-        isFinalSave = true;
-        while (!permit.tryAcquire(CANCEL_PERIOD_MS, TimeUnit.MILLISECONDS)) {
+    /// snapshot, until [#releaseAfterShutdownSave()]. Used for the final save before shutdown.
+    public void acquireForShutdownSave() throws InterruptedException {
+        isShutdownSavePending = true;
+        while (!snapshotPermit.tryAcquire(CANCEL_RETRY_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
             var inProgress = currentSnapshot;
             if (inProgress != null) {
                 inProgress.cancel();
@@ -84,31 +84,31 @@ public final class SnapshotStarter {
     }
 
     /// Allows other snapshots again after the final save, in case the process does not end after all.
-    public void releaseAfterFinalSave() {
-        isFinalSave = false;
-        permit.release();
+    public void releaseAfterShutdownSave() {
+        isShutdownSavePending = false;
+        snapshotPermit.release();
     }
 
     /// Releases the permit when the snapshot is complete, so that another one can begin.
     public void releasePermit() {
-        permit.release();
+        snapshotPermit.release();
     }
 
     /// Begins a snapshot, after [#tryAcquirePermit(long)].
     public Snapshot begin(SnapshotSink sink, Runnable onSnapshotStart) {
-        applyLock.lock();
+        journalApplyLock.lock();
         try {
-            var begun = keyspace.beginSnapshot(sink, () -> runExclusively(onSnapshotStart::run));
+            var begun = keyspace.beginSnapshot(sink, () -> runJournalChange(onSnapshotStart::run));
             currentSnapshot = begun;
             return begun;
         } finally {
-            applyLock.unlock();
+            journalApplyLock.unlock();
         }
     }
 
     /// Runs a change of the journal that holds no slot lock, either before or after a snapshot notes its position.
-    /// Unlike [#beginApplying()], this does not wait while a snapshot waits for a slow command.
-    public synchronized <E extends Exception> void runExclusively(Work<E> change) throws E {
+    /// Unlike [#lockForJournalApply()], this does not wait while a snapshot waits for a slow command.
+    public synchronized <E extends Exception> void runJournalChange(Work<E> change) throws E {
         change.run();
     }
 
@@ -120,11 +120,11 @@ public final class SnapshotStarter {
         void run() throws E;
     }
 
-    public void beginApplying() {
-        applyLock.lock();
+    public void lockForJournalApply() {
+        journalApplyLock.lock();
     }
 
-    public void endApplying() {
-        applyLock.unlock();
+    public void unlockAfterJournalApply() {
+        journalApplyLock.unlock();
     }
 }

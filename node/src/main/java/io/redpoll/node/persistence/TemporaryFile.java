@@ -18,7 +18,7 @@ final class TemporaryFile {
 
     /// @param purpose lower-case words with a hyphen after each; may be empty
     /// @param extension `rdb` or `aof`
-    static Path pathIn(Path directory, String purpose, String extension) {
+    static Path tempPathIn(Path directory, String purpose, String extension) {
         return directory.resolve("temp-" + purpose + PID + "." + extension);
     }
 

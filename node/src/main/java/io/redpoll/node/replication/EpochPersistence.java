@@ -27,18 +27,18 @@ public final class EpochPersistence {
 
     /// Runs a change of the journal either before or after a snapshot notes its position.
     void runBetweenSnapshots(Runnable change) {
-        snapshots.runExclusively(change::run);
+        snapshots.runJournalChange(change::run);
     }
 
     /// Accepts the loss of missing writes, and requests a rewrite if the file does not match the new epoch.
     void onEpochBegun() {
         boolean isFirstEpoch = data.journal().epochs().starts().size() == 1; // a master's history brings a new base
-        if (wasAofEdited && isFirstEpoch && data.recovery().appendOnlyFile().isAppendOnly()) {
+        if (wasAofEdited && isFirstEpoch && data.recovery().appendOnlyFile().isEnabled()) {
             rewriter.requestFreshRewrite();
         }
         if (data.recovery().missingWrites().hasAny()) {
             data.recovery().missingWrites().acceptLoss(data.journal().end());
-            if (data.recovery().appendOnlyFile().isAppendOnly()) {
+            if (data.recovery().appendOnlyFile().isEnabled()) {
                 rewriter.requestFreshRewrite(); // a newer version could apply the write when it loads the present file
             }
         }

@@ -120,7 +120,7 @@ final class ReplicaWaits implements AcknowledgementListener {
 
         /// Whether `appendonly` was switched off while the session waits for the file.
         private boolean lacksFile() {
-            return local > 0 && !data.recovery().appendOnlyFile().isAppendOnly();
+            return local > 0 && !data.recovery().appendOnlyFile().isEnabled();
         }
 
         void end(@Nullable CommandException error) {

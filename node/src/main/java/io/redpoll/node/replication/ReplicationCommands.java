@@ -339,7 +339,7 @@ public final class ReplicationCommands implements Family {
         if (!currentRole.isMaster()) {
             throw CommandException.WAITAOF_ON_REPLICA;
         }
-        if (local > 0 && !data.recovery().appendOnlyFile().isAppendOnly()) {
+        if (local > 0 && !data.recovery().appendOnlyFile().isEnabled()) {
             throw CommandException.WAITAOF_WITHOUT_APPENDONLY;
         }
         long position = lastWritePosition(call);

@@ -27,7 +27,7 @@ record StartFiles(
     /// @param loaded null without an append-only file
     static StartFiles of(@Nullable AofLoadResult loaded, LocalData data, NodeIdentity identity, StrictConfig strict) {
         boolean isIntact = loaded != null
-                && !data.recovery().missingWrites().hasSkippedInLoad()
+                && !data.recovery().missingWrites().hasSkippedWritesInLoad()
                 && EpochTables.hasLoadedCompleteShard(loaded, identity.shardId());
         boolean areComplete =
                 loaded != null && isIntact && !loaded.mayLackRecentWrites() && !strict.usesMemoryDurability();

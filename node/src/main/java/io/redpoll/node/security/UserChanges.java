@@ -94,7 +94,7 @@ public final class UserChanges {
         /// Whether the nodes would still accept each other's login with these users.
         ///
         /// @param lines each a name followed by its rules
-        default boolean wouldKeepNodeLogin(List<String> lines) {
+        default boolean wouldNodesStillAuthenticate(List<String> lines) {
             return true;
         }
     }
@@ -290,7 +290,7 @@ public final class UserChanges {
         var change = ChangeUsers.newBuilder().setAfter(before.getVersion()).putAllLastRules(before.getLastRulesMap());
         before.getLastRulesMap().keySet().stream().filter(this::isEditedLocally).forEach(change::removeLastRules);
         derivation.accept(change);
-        if (change.getUsersCount() > 0 && !cluster.wouldKeepNodeLogin(change.getUsersList())) {
+        if (change.getUsersCount() > 0 && !cluster.wouldNodesStillAuthenticate(change.getUsersList())) {
             return CompletableFuture.completedFuture(
                     "This change would lock the nodes out of each other: the user with which they log in must keep its"
                             + " password and PSYNC. First set masteruser and masterauth, or cluster-secret, on all nodes");

@@ -34,12 +34,12 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     private static final int ASSUMED_OTHER_DESCRIPTORS = 100;
 
     /// The heap of a socket that waits for its event loop.
-    static final int QUEUED_SOCKET_BYTES = 2 << 10;
+    static final int QUEUED_SOCKET_HEAP_BYTES = 2 << 10;
 
     private final long descriptorLimit;
-    private final HeapAccount queuedSocketsHeap;
+    private final HeapAccount queuedSocketsAccount;
     private final Runnable onRefusal;
-    private final AtomicInteger servedCount = new AtomicInteger();
+    private final AtomicInteger servedSocketCount = new AtomicInteger();
     private final Queue<Channel> evictableSockets = new ConcurrentLinkedQueue<>();
 
     AcceptedSockets(Runnable onRefusal) {
@@ -60,9 +60,9 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         }
     }
 
-    AcceptedSockets(long descriptorsMax, HeapAccount queuedSocketsHeap, Runnable onRefusal) {
+    AcceptedSockets(long descriptorsMax, HeapAccount queuedSocketsAccount, Runnable onRefusal) {
         this.descriptorLimit = descriptorLimit(descriptorsMax);
-        this.queuedSocketsHeap = queuedSocketsHeap;
+        this.queuedSocketsAccount = queuedSocketsAccount;
         this.onRefusal = onRefusal;
     }
 
@@ -72,11 +72,11 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         if (descriptorOf(socket) >= descriptorLimit) {
             refuse(socket);
             evictOldestSocket();
-        } else if (queuedSocketsHeap.usedBytes() + QUEUED_SOCKET_BYTES > queuedSocketsHeap.bytesMax()) {
+        } else if (queuedSocketsAccount.usedBytes() + QUEUED_SOCKET_HEAP_BYTES > queuedSocketsAccount.bytesMax()) {
             refuse(socket);
         } else {
-            queuedSocketsHeap.charge(
-                    QUEUED_SOCKET_BYTES); // even if clients have used up the share, because it may be a peer
+            queuedSocketsAccount.charge(
+                    QUEUED_SOCKET_HEAP_BYTES); // even if clients have used up the share, because it may be a peer
             SocketEviction.watch(socket);
             context.fireChannelRead(socket);
         }
@@ -85,7 +85,9 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
     private long descriptorOf(Channel socket) {
         return socket instanceof UnixChannel unix
                 ? unix.fd().intValue()
-                : queuedSocketsHeap.usedBytes() / QUEUED_SOCKET_BYTES + servedCount.get() + ASSUMED_OTHER_DESCRIPTORS;
+                : queuedSocketsAccount.usedBytes() / QUEUED_SOCKET_HEAP_BYTES
+                        + servedSocketCount.get()
+                        + ASSUMED_OTHER_DESCRIPTORS;
     }
 
     /// The lowest number of the descriptors that clients must leave free.
@@ -113,13 +115,13 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
 
     /// Called by the event loop of an accepted socket when it begins to serve it.
     void onRegistered(Channel socket) {
-        queuedSocketsHeap.release(QUEUED_SOCKET_BYTES);
-        servedCount.incrementAndGet();
+        queuedSocketsAccount.release(QUEUED_SOCKET_HEAP_BYTES);
+        servedSocketCount.incrementAndGet();
         if (descriptorOf(socket) >= descriptorLimit - EVICTABLE_SOCKET_COUNT) {
             evictableSockets.add(socket);
         }
         socket.closeFuture().addListener(closed -> {
-            servedCount.decrementAndGet();
+            servedSocketCount.decrementAndGet();
             evictableSockets.remove(socket);
         });
     }

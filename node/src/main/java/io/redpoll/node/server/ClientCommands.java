@@ -67,7 +67,7 @@ public final class ClientCommands implements Family {
 
     /// Replies with one line in the format of CLIENT LIST.
     void clientInfo(Call call) {
-        call.reply().verbatim("txt", ClientLine.of(call.session()) + "\n");
+        call.reply().verbatim("txt", ClientLine.format(call.session()) + "\n");
     }
 
     final Command clientList = runs("client|list " + ClientFilter.CRITERIA_SYNTAX, ADMIN, NOSCRIPT, LOADING, STALE)
@@ -83,7 +83,7 @@ public final class ClientCommands implements Family {
         TextReply.send(
                 call,
                 text -> listed.forEach(session ->
-                        text.rawBytes((ClientLine.of(session) + "\n").getBytes(StandardCharsets.ISO_8859_1))));
+                        text.rawBytes((ClientLine.format(session) + "\n").getBytes(StandardCharsets.ISO_8859_1))));
     }
 
     final Command clientSetname = runs("client|setname connection-name", NOSCRIPT, LOADING, STALE)
@@ -146,7 +146,7 @@ public final class ClientCommands implements Family {
                     .filter(session -> session.connection().remoteAddress().equals(address))
                     .findFirst()
                     .orElseThrow(() -> CommandException.error("No such client"));
-            kill(named, call.session());
+            killClient(named, call.session());
             call.reply().ok();
             return;
         }
@@ -154,7 +154,7 @@ public final class ClientCommands implements Family {
         int killed = 0;
         for (var session : sessions.all()) {
             if (filter.matches(session)) {
-                kill(session, call.session());
+                killClient(session, call.session());
                 killed++;
             }
         }
@@ -184,7 +184,7 @@ public final class ClientCommands implements Family {
         call.reply().integer(ended ? 1 : 0);
     }
 
-    private void kill(Session session, Session caller) {
+    private void killClient(Session session, Session caller) {
         if (session == caller) {
             session.markClosing();
         } else {

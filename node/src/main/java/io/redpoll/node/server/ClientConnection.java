@@ -50,14 +50,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private static final int BATCH_REQUESTS_MAX = 64;
 
     /// How much of a request is parsed before its arguments are charged. A held-back one is complete.
-    private static final int UNCHARGED_PARSE_BYTES_MAX = 128 * 1024;
+    private static final int UNACCOUNTED_PARSE_BYTES_MAX = 128 * 1024;
 
     /// How long the requests of one client are run before the event loop serves its other clients.
     private static final long TIME_SLICE_NS = TimeUnit.MICROSECONDS.toNanos(250);
 
     /// How long a client that has closed its half of the connection may wait for a command, or leave replies unread.
     /// It has probably left then: only a reply can tell.
-    private static final long HALF_CLOSED_NS_MAX = TimeUnit.SECONDS.toNanos(5);
+    private static final long HALF_CLOSED_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(5);
 
     /// How long a waiting client is not read. The end of its connection shows only after all of its requests.
     private static final long READ_PAUSE_NS_MAX = TimeUnit.SECONDS.toNanos(5);
@@ -67,12 +67,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// The limit for what is read while the event loop is handed off. That is at most two reads, but epoll keeps
     /// reporting a connection that was reset.
-    private static final int POSTPONED_BYTES_MAX = 2 << 20;
+    private static final int POSTPONED_READ_BYTES_MAX = 2 << 20;
 
     /// The approximate heap of one postponed read, which with TLS may be a record of one byte.
     private static final int POSTPONED_READ_HEAP_BYTES = 300;
 
-    private static final int NAME_BYTES_LOGGED_MAX = 100;
+    private static final int LOGGED_NAME_BYTES_MAX = 100;
 
     private static final String PROTECTED_MODE_ERROR =
             "DENIED Only clients on the same machine are served in protected mode. To serve"
@@ -92,7 +92,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private final ServerLimits limits;
     private final Sessions sessions;
-    private final Runner runner;
+    private final Runner requestRunner;
     private final RespReader reader;
     private final Session session;
     private final ReplyGate replyGate;
@@ -103,7 +103,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     private final boolean isPlaintext;
     private final Runnable flushTask = this::flush;
-    private final Runnable resumeTask = this::resumeNow;
+    private final Runnable resumeTask = this::resumeRequestsNow;
     private final RequestBuffer input = new RequestBuffer();
 
     /// The limit that [#reader] applies; 0 while the client is not authenticated.
@@ -118,7 +118,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Whether the time slice that began at `timeSliceBeganNs` continues with the next bytes. With TLS, one
     /// socket read can deliver thousands of records.
-    private boolean isTimeSliceOpen;
+    private boolean isTimeSliceRunning;
 
     private long timeSliceBeganNs;
 
@@ -136,7 +136,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private volatile long pausedSinceNs = Long.MAX_VALUE;
 
     /// Whether all bytes of a half-closed connection have been read.
-    private boolean isInputClosed;
+    private boolean hasReachedEndOfInput;
 
     /// Whether the connection closes when its session stops waiting: see [#closeAfterCommand()].
     private boolean closesAfterCommand;
@@ -146,19 +146,19 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Whether its last requests had a command that may hand off the event loop. The next ones then run in a task
     /// from the start, so that they are not parsed twice.
-    private boolean mustRunInTask;
+    private boolean mustRunAsLoopTask;
 
     /// Whether its requests are running in a task, not in an I/O event: see [HandoffEventLoop].
-    private boolean isInTask;
+    private boolean isRunningAsLoopTask;
 
-    /// Whether a task for its requests has been submitted because of [#mustRunInTask].
-    private boolean isTaskSubmitted;
+    /// Whether a task for its requests has been submitted because of [#mustRunAsLoopTask].
+    private boolean isRequestTaskSubmitted;
 
     /// The events and tasks that wait because its command has handed off the event loop, and still uses the
     /// session and the buffers; null at other times.
     private @Nullable List<Runnable> postponedTasks;
 
-    private int postponedBytes;
+    private int postponedReadBytes;
     private boolean isAdmitted;
     private boolean isReleased;
 
@@ -170,13 +170,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private volatile boolean isCloseQueued;
 
     /// Whether the client came when there were too many, so that it stays only if it is another process of Redpoll.
-    private boolean isOverClientLimit;
+    private boolean isOverMaxClients;
 
-    /// Takes over the channel after the last reply: see [#handOver(Consumer)].
+    /// Takes over the channel after the last reply: see [#handOverChannel(Consumer)].
     private @Nullable Consumer<Channel> nextChannelOwner;
 
     /// Whether the successor has the channel, so that late tasks must neither write to it nor close it.
-    private volatile boolean isHandedOver;
+    private volatile boolean isChannelHandedOver;
 
     /// @param user the user of the connection: the default one, unless a certificate has named another
     /// @param closedConnections shared by all connections of the channel's event loop
@@ -188,7 +188,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             ServerLimits limits,
             Sessions sessions,
             ReplyGate replyGate,
-            Runner runner,
+            Runner requestRunner,
             ClosedConnections closedConnections) {
         this.clock = clock;
         this.channel = channel;
@@ -198,7 +198,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         this.replyGate = replyGate;
         this.isPlaintext = channel.pipeline().get(SslHandler.class) == null;
         this.replyQueue = new ReplyQueue(channel, this::onRepliesSent);
-        this.runner = runner;
+        this.requestRunner = requestRunner;
         this.closedConnections = closedConnections;
         this.session =
                 new Session(sessions.nextId(), this, new RespWriter(channel.alloc()), clock.nowNs(), sessions.budget());
@@ -220,23 +220,23 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     @Override
     public void channelActive(ChannelHandlerContext context) {
         if (limits.acceptsOnlyLoopback() && !ClientAddress.isLoopback(channel)) {
-            reject(PROTECTED_MODE_ERROR);
+            rejectConnection(PROTECTED_MODE_ERROR);
         } else if (sessions.count() < Math.min(limits.clientsMax(), ClientBudget.CONNECTIONS_MAX)
                 && sessions.budget().hasRoomForConnection()) {
             sessions.budget().chargeHeapOrEvict(ClientBudget.SESSION_BYTES);
             sessions.add(session);
             isAdmitted = true;
         } else {
-            isOverClientLimit = true;
+            isOverMaxClients = true;
             sessions.surplusConnections().add(loop, () -> {
                 if (!session.isClosing() && !isReleased) {
-                    reject(TOO_MANY_CLIENTS_ERROR);
+                    rejectConnection(TOO_MANY_CLIENTS_ERROR);
                 }
             });
         }
     }
 
-    private void reject(String error) {
+    private void rejectConnection(String error) {
         sessions.countRejection();
         session.reply().error(error);
         session.markClosing(); // at once, because a request may be read before the connection is closed
@@ -288,7 +288,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     }
 
     private boolean isIdle() {
-        if (isHalfClosed && clock.nowNs() - lastProgressAtNs > HALF_CLOSED_NS_MAX) {
+        if (isHalfClosed && clock.nowNs() - lastProgressAtNs > HALF_CLOSED_TIMEOUT_NS) {
             return true;
         }
         long seconds = limits.idleTimeoutSeconds();
@@ -305,8 +305,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         var received = (ByteBuf) message;
         if (postponedTasks != null) {
             channel.config().setAutoRead(false);
-            postponedBytes += POSTPONED_READ_HEAP_BYTES + received.readableBytes();
-            if (postponedBytes > POSTPONED_BYTES_MAX) {
+            postponedReadBytes += POSTPONED_READ_HEAP_BYTES + received.readableBytes();
+            if (postponedReadBytes > POSTPONED_READ_BYTES_MAX) {
                 received.release();
                 channel.close();
             } else {
@@ -314,21 +314,21 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             }
             return;
         }
-        postponedBytes = 0;
+        postponedReadBytes = 0;
         int readBytes = received.readableBytes();
         bytesReceived += readBytes;
         sessions.countBytesReceived(readBytes);
-        if (isOverClientLimit
+        if (isOverMaxClients
                 && !session.isClosing()
                 && (bytesReceived > readBytes || !SurplusConnections.isPeerHandshake(received))) {
-            reject(TOO_MANY_CLIENTS_ERROR); // no limit applies to it, so it gets only one try
+            rejectConnection(TOO_MANY_CLIENTS_ERROR); // no limit applies to it, so it gets only one try
         }
         if (session.isClosing() || closesAfterCommand) {
             received.release();
             return;
         }
         input.add(received);
-        if (input.unprocessedBytes() + transactionBytes() > limits.queryBufferBytesMax()) {
+        if (input.unprocessedBytes() + queuedTransactionBytes() > limits.queryBufferBytesMax()) {
             LOG.log(Level.WARNING, "Closing client that reached max query buffer length: {0}", this);
             sessions.countQueryLimitDisconnection();
             session.markClosing();
@@ -342,8 +342,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             runPendingRequests();
             lastProgressAtNs = session.info().lastActiveNs();
         }
-        isTimeSliceOpen = !isPlaintext;
-        if (input.get() != null || session.isInMulti() || session.isWaiting()) { // the last two keep a copy
+        isTimeSliceRunning = !isPlaintext;
+        if (input.unprocessedInput() != null
+                || session.isInMulti()
+                || session.isWaiting()) { // the last two keep a copy
             sessions.budget().onBuffersGrown(session, readBytes);
         }
         // The handler for TLS keeps the whole buffer of a read that ends within a record.
@@ -354,7 +356,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
-        isTimeSliceOpen = false;
+        isTimeSliceRunning = false;
         if (channel.config().getRecvByteBufAllocator() instanceof LoopReadBuffer reads && reads.hasPeerClosed()) {
             isHalfClosed = true;
             closeIfPeerHasLeft();
@@ -363,35 +365,35 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// A blocked client is not read at first, so the end of its input would be reached late.
     private void closeIfPeerHasLeft() {
-        if (isHalfClosed && postponedTasks == null && needsOpenInput()) {
-            flushDeferred();
+        if (isHalfClosed && postponedTasks == null && mustCloseOnHalfClose()) {
+            flushDeferredReplies();
             channel.close();
         }
     }
 
     /// The size of a transaction's queued commands, which count like requests that have not run yet.
-    private long transactionBytes() {
+    private long queuedTransactionBytes() {
         var transaction = session.transaction();
         return transaction == null ? 0 : transaction.queueBytes();
     }
 
-    private long transactionCapacity() {
+    private long transactionCapacityBytes() {
         var transaction = session.transaction();
         return transaction == null ? 0 : transaction.queueCapacityBytes();
     }
 
     /// Runs the complete requests in `input` and keeps the rest.
     private void runPendingRequests() {
-        var buffer = input.get();
+        var buffer = input.unprocessedInput();
         if (buffer == null || isRunningRequests) {
             return;
         }
-        if (mustRunInTask && !isInTask) {
+        if (mustRunAsLoopTask && !isRunningAsLoopTask) {
             keepPendingInput();
-            submitTask();
+            submitRequestTask();
             return;
         }
-        mustRunInTask = false;
+        mustRunAsLoopTask = false;
         isRunningRequests = true;
         if (session.reply().capacity() == 0) {
             session.reply().useBuffer(deferredReplies.lendBuffer(channel.alloc()));
@@ -399,20 +401,20 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.deliverMessages();
         updateReaderLimits();
         var requests = REQUESTS.get();
-        long queueBefore = transactionCapacity();
+        long queueBefore = transactionCapacityBytes();
         try {
             parseAndRunRequests(buffer, requests);
-            chargeArguments();
+            accountArgumentMemory();
         } finally {
             isRunningRequests = false;
             requests.shrink();
         }
         keepPendingInput();
-        if (transactionCapacity() > queueBefore) {
-            sessions.budget().onBuffersGrown(session, transactionCapacity() - queueBefore);
+        if (transactionCapacityBytes() > queueBefore) {
+            sessions.budget().onBuffersGrown(session, transactionCapacityBytes() - queueBefore);
         }
         session.reply().shrink(); // only the size of replies that wait is checked
-        if (!isTaskSubmitted || session.reply().size() == 0 || !output.hasOnlyShortReplies()) {
+        if (!isRequestTaskSubmitted || session.reply().size() == 0 || !output.hasOnlyShortReplies()) {
             flushOrDefer();
         }
     }
@@ -420,7 +422,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     private void parseAndRunRequests(ByteBuf buffer, Requests requests) {
         long nowNs = clock.nowNs();
         session.info().markActive(nowNs);
-        if (!isTimeSliceOpen) {
+        if (!isTimeSliceRunning) {
             timeSliceBeganNs = nowNs;
         } else if (nowNs - timeSliceBeganNs > TIME_SLICE_NS) {
             yieldToOtherClients();
@@ -428,12 +430,12 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
             long from = buffer.memoryAddress() + buffer.readerIndex();
             long end = buffer.memoryAddress() + buffer.writerIndex();
-            long to = Math.min(end, from + reader.knownRequestBytes() + UNCHARGED_PARSE_BYTES_MAX);
+            long to = Math.min(end, from + reader.knownRequestBytes() + UNACCOUNTED_PARSE_BYTES_MAX);
             requests.clear();
             long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH_REQUESTS_MAX : 1);
             int complete = requests.count();
             if (complete > 0) {
-                int done = runner.run(session, requests);
+                int done = requestRunner.run(session, requests);
                 if (done > 0) {
                     lastProgressAtNs = nowNs;
                 }
@@ -444,8 +446,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 updateReaderLimits();
             }
             buffer.skipBytes((int) (next - from));
-            if (mustRunInTask && !isInTask) {
-                submitTask();
+            if (mustRunAsLoopTask && !isRunningAsLoopTask) {
+                submitRequestTask();
                 break;
             }
             if (reader.error() != null && !session.isWaiting() && !session.isClosing()) {
@@ -456,10 +458,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 if (to == end) {
                     break;
                 }
-                chargeArguments();
+                accountArgumentMemory();
                 continue;
             }
-            if (session.reply().size() > output.replyBytesMax()) {
+            if (session.reply().size() > output.flushThresholdBytes()) {
                 flush();
                 if (!replyQueue.acceptsMoreReplies()) {
                     yieldToOtherClients();
@@ -476,22 +478,22 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
-    private void submitTask() {
-        if (!isTaskSubmitted) {
-            isTaskSubmitted = true;
+    private void submitRequestTask() {
+        if (!isRequestTaskSubmitted) {
+            isRequestTaskSubmitted = true;
             resumeRequests();
         }
     }
 
     @Override
     public boolean prepareHandoff() {
-        mustRunInTask = loop instanceof HandoffEventLoop;
-        return isInTask || !mustRunInTask;
+        mustRunAsLoopTask = loop instanceof HandoffEventLoop;
+        return isRunningAsLoopTask || !mustRunAsLoopTask;
     }
 
     @Override
     public boolean mayHandOffLoop() {
-        return isInTask && loop instanceof HandoffEventLoop handoff && handoff.mayHandOff();
+        return isRunningAsLoopTask && loop instanceof HandoffEventLoop handoff && handoff.mayHandOff();
     }
 
     @Override
@@ -531,7 +533,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Charges the client for the heap memory that the arguments of an incomplete request use, because a request can
     /// have very many arguments.
-    private void chargeArguments() {
+    private void accountArgumentMemory() {
         long bytes = reader.retainedHeapBytes();
         if (bytes != argumentHeapBytes) {
             try {
@@ -565,7 +567,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
         session.reply().shrink();
         if (!output.hasOnlyShortReplies()
-                && !deferredReplies.tryReserveLongReply(session.reply().capacity())) {
+                && !deferredReplies.tryReserveLargeReply(session.reply().capacity())) {
             flush();
         } else if (!isFlushDeferred) {
             isFlushDeferred = true;
@@ -573,14 +575,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         }
     }
 
-    void flushDeferred() {
+    void flushDeferredReplies() {
         if (postponedTasks != null) {
-            postponedTasks.add(this::flushDeferred);
+            postponedTasks.add(this::flushDeferredReplies);
             return;
         }
         if (isFlushDeferred && !isReleased) {
             isFlushDeferred = false;
-            runGuarded(flushTask);
+            runAndReportExceptions(flushTask);
         }
     }
 
@@ -595,16 +597,16 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             return;
         }
         isHalfClosed = true;
-        isInputClosed = true;
+        hasReachedEndOfInput = true;
         channel.config().setAutoRead(false);
-        if (needsOpenInput()) {
+        if (mustCloseOnHalfClose()) {
             closeIfPeerHasLeft();
         } else {
             resumeRequests();
         }
     }
 
-    private boolean needsOpenInput() {
+    private boolean mustCloseOnHalfClose() {
         return session.isReplica() || nextChannelOwner != null || isBlocked();
     }
 
@@ -619,7 +621,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         } else if (output.bufferRepliesIfClientLags()) {
             return;
         }
-        if (isHandedOver) {
+        if (isChannelHandedOver) {
             return;
         }
         output.sendReplies();
@@ -640,7 +642,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             postponedTasks.add(this::onRepliesSent);
             return;
         }
-        if (isHandedOver) {
+        if (isChannelHandedOver) {
             return;
         }
         output.enforceOutputLimit();
@@ -666,14 +668,14 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     /// Ends the session after the replies so far, but keeps the connection open. Called on the event loop.
     ///
     /// @param next gets the channel without this handler, on the event loop
-    void handOver(Consumer<Channel> next) {
+    void handOverChannel(Consumer<Channel> next) {
         nextChannelOwner = next;
         session.markClosing();
     }
 
     private void detachChannel() {
         if (!isReleased && nextChannelOwner != null && channel.isActive() && !isCloseRequested) {
-            isHandedOver = true;
+            isChannelHandedOver = true;
             channel.pipeline().remove(this);
             release();
             channel.config().setAutoRead(true).setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
@@ -695,10 +697,10 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Frees all that the client holds, without waiting until the channel is inactive: see [ClosedConnections].
     void releaseAfterClose() {
-        if (isHandedOver) {
+        if (isChannelHandedOver) {
             return;
         }
-        runGuarded(() -> {
+        runAndReportExceptions(() -> {
             close();
             channel.unsafe().close(channel.voidPromise()); // the handler for TLS may keep unsent bytes for 3 s
             if (!isRunningRequests) {
@@ -721,7 +723,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             waiting.cancel();
         }
         session.runDisconnectTasks();
-        runner.onSessionClosed(session);
+        requestRunner.onSessionClosed(session);
         session.releaseHeap();
         isReleased = true;
         session.reply().release();
@@ -799,24 +801,24 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         loop.execute(resumeTask);
     }
 
-    private void resumeNow() {
+    private void resumeRequestsNow() {
         closedConnections.releaseAll();
         if (postponedTasks != null) {
             return; // the task that has handed off the loop resumes afterwards
         }
-        isTaskSubmitted = false;
-        isInTask = true;
-        runGuarded(this::continueRequests);
-        isInTask = false;
+        isRequestTaskSubmitted = false;
+        isRunningAsLoopTask = true;
+        runAndReportExceptions(this::continueRequests);
+        isRunningAsLoopTask = false;
         var tasks = postponedTasks;
         if (tasks != null) {
             postponedTasks = null;
-            tasks.forEach(this::runGuarded);
+            tasks.forEach(this::runAndReportExceptions);
             resumeRequests();
         }
     }
 
-    private void runGuarded(Runnable task) {
+    private void runAndReportExceptions(Runnable task) {
         try {
             task.run();
         } catch (RuntimeException | Error fault) {
@@ -835,13 +837,13 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         session.info().markActive(clock.nowNs()); // a command may have waited for longer than `timeout`
         hasYielded = false;
         isReadingAhead = false;
-        isTimeSliceOpen = false;
+        isTimeSliceRunning = false;
         if (!closesAfterCommand) {
             runPendingRequests();
         } else if (!session.isWaiting()) {
             session.markClosing();
         }
-        if (isInputClosed) {
+        if (hasReachedEndOfInput) {
             closeIfRequestsDone();
             return;
         }
@@ -855,8 +857,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     /// Sends the replies of a client that has closed its half of the connection, and closes it after the last one.
     private void closeIfRequestsDone() {
-        boolean mayHaveMore =
-                input.get() != null && !replyQueue.acceptsMoreReplies(); // a flush may have made room only just now
+        boolean mayHaveMore = input.unprocessedInput() != null
+                && !replyQueue.acceptsMoreReplies(); // a flush may have made room only just now
         if (!session.isWaiting() && mayRunRequests() && postponedTasks == null && !mayHaveMore) {
             session.markClosing();
         }
@@ -883,7 +885,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             closesAfterCommand = true;
             var waiting = session.currentWait();
             if (waiting == null) {
-                resumeNow();
+                resumeRequestsNow();
             } else {
                 waiting.unblock(CommandException.UNBLOCKED_BY_ROLE_CHANGE);
             }
@@ -897,7 +899,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public void close() {
-        if (isHandedOver) {
+        if (isChannelHandedOver) {
             return;
         }
         if (!isCloseRequested) {
@@ -917,7 +919,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public long outputBytes() {
-        return output.pendingBytes();
+        return output.socketPendingBytes();
     }
 
     @Override
@@ -963,7 +965,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
 
     @Override
     public long inputBytesFree() {
-        return input.freeBytes();
+        return input.spareCapacityBytes();
     }
 
     @Override
@@ -985,7 +987,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
     public String toString() {
         var name = session.info().name();
         return "client " + session.id() + " "
-                + new String(name, 0, Math.min(name.length, NAME_BYTES_LOGGED_MAX), StandardCharsets.UTF_8) + " at "
+                + new String(name, 0, Math.min(name.length, LOGGED_NAME_BYTES_MAX), StandardCharsets.UTF_8) + " at "
                 + remoteAddress();
     }
 }

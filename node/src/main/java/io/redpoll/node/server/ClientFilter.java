@@ -188,7 +188,7 @@ final class ClientFilter {
                 throw CommandException.error(isClientList ? "Invalid client ID" : "client-id should be greater than 0");
             }
             ids.add(id.toLong());
-        } while (options.hasMore(1) && isId(call.at(options.index() + 1)));
+        } while (options.hasMore(1) && isClientIdArgument(call.at(options.index() + 1)));
         return session -> ids.contains(session.id());
     }
 
@@ -208,7 +208,7 @@ final class ClientFilter {
     }
 
     /// As in Redis: in CLIENT LIST, an argument after an id that is not a criterion must be an id, too.
-    private boolean isId(Slice word) {
+    private boolean isClientIdArgument(Slice word) {
         return word.isLong() || (isClientList && !CRITERION_NAMES.contains(Ascii.toUpperCase(word.toString())));
     }
 

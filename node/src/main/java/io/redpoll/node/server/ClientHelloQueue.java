@@ -27,8 +27,8 @@ final class ClientHelloQueue {
     private static final long HELLO_RETRY_RANDOM_PREFIX = 0xCF21AD74E59A6111L;
 
     private final EventLoop loop;
-    private final Queue<Gate> waitingGates = new ArrayDeque<>();
-    private boolean isScheduled;
+    private final Queue<Gate> waitingConnections = new ArrayDeque<>();
+    private boolean isTurnScheduled;
     private long scheduledAtNs;
 
     ClientHelloQueue(EventLoop loop) {
@@ -41,20 +41,20 @@ final class ClientHelloQueue {
     }
 
     private void scheduleTurn() {
-        if (!isScheduled && !waitingGates.isEmpty()) {
-            isScheduled = true;
+        if (!isTurnScheduled && !waitingConnections.isEmpty()) {
+            isTurnScheduled = true;
             scheduledAtNs = System.nanoTime();
             loop.schedule(this::runTurn, 1, TimeUnit.NANOSECONDS); // without a delay, it would run before other clients
         }
     }
 
     private void runTurn() {
-        isScheduled = false;
+        isTurnScheduled = false;
         long beganNs = System.nanoTime();
         long turnNs = Math.clamp(beganNs - scheduledAtNs, TURN_NS_MIN, TURN_NS_MAX);
         do {
-            waitingGates.remove().forwardHeldBytes();
-        } while (!waitingGates.isEmpty() && System.nanoTime() - beganNs < turnNs);
+            waitingConnections.remove().forwardHeldBytes();
+        } while (!waitingConnections.isEmpty() && System.nanoTime() - beganNs < turnNs);
         scheduleTurn();
     }
 
@@ -78,7 +78,7 @@ final class ClientHelloQueue {
             if (heldBytes == null) {
                 context = from;
                 heldBytes = from.alloc().buffer(received.readableBytes());
-                waitingGates.add(this);
+                waitingConnections.add(this);
                 scheduleTurn();
             }
             heldBytes.writeBytes(received);

@@ -7,19 +7,19 @@ import java.util.concurrent.TimeUnit;
 /// Closes clients that are idle for longer than `timeout`, or that exceed the soft output limit for too long. If all
 /// clients together use too much memory, it also closes the clients that use the most.
 final class ClientLimitEnforcer {
-    private static final long PERIOD_MS = 100;
+    private static final long BUSY_PERIOD_MS = 100;
     private static final long IDLE_PERIOD_MS = 1_000;
     private static final long CLIENT_CHECK_PERIOD_MS = 1_000;
 
     /// The node counts as idle if it receives no more than this many bytes in a period. Sentinels and monitoring tools
     /// send less.
-    private static final long IDLE_BYTES_MAX = 64 << 10;
+    private static final long IDLE_TRAFFIC_BYTES_MAX = 64 << 10;
 
     private final Sessions sessions;
     private final TlsHandshakes handshakes;
     private final ScheduledExecutorService timer;
-    private long periodMs = PERIOD_MS;
-    private long sinceClientCheckMs;
+    private long periodMs = BUSY_PERIOD_MS;
+    private long timeSinceClientCheckMs;
     private long lastBytesReceived;
 
     /// @param timer has a single thread, which does all the work
@@ -41,13 +41,13 @@ final class ClientLimitEnforcer {
         try {
             sessions.budget().enforceLimits();
             handshakes.closeNewestIfOverCeiling();
-            sinceClientCheckMs += periodMs;
-            if (sinceClientCheckMs >= CLIENT_CHECK_PERIOD_MS) {
-                sinceClientCheckMs = 0;
+            timeSinceClientCheckMs += periodMs;
+            if (timeSinceClientCheckMs >= CLIENT_CHECK_PERIOD_MS) {
+                timeSinceClientCheckMs = 0;
                 scheduleClientChecks();
             }
             long received = sessions.bytesReceived();
-            periodMs = received - lastBytesReceived > IDLE_BYTES_MAX ? PERIOD_MS : IDLE_PERIOD_MS;
+            periodMs = received - lastBytesReceived > IDLE_TRAFFIC_BYTES_MAX ? BUSY_PERIOD_MS : IDLE_PERIOD_MS;
             lastBytesReceived = received;
         } finally {
             scheduleNextRun();

@@ -9,11 +9,11 @@ import java.nio.charset.StandardCharsets;
 /// changes may be slightly out of date.
 public final class ClientLine {
     /// A longer name is cut, because thousands of clients can have the same user.
-    private static final int USER_LENGTH_MAX = 1024;
+    private static final int USER_NAME_LENGTH_MAX = 1024;
 
     private ClientLine() {}
 
-    public static String of(Session session) {
+    public static String format(Session session) {
         var connection = session.connection();
         var transaction = session.transaction();
         var command = session.info().lastCommand();
@@ -49,7 +49,7 @@ public final class ClientLine {
                 + " tot-mem=" + ClientBudget.bytesHeldBy(session)
                 + " events=" + (output > 0 ? "rw" : "r")
                 + " cmd=" + (command == null ? "NULL" : command)
-                + " user=" + Ascii.truncate(session.user().name(), USER_LENGTH_MAX, "...")
+                + " user=" + Ascii.truncate(session.user().name(), USER_NAME_LENGTH_MAX, "...")
                 + " redir=" + (tracking == null ? -1 : tracking.redirectClientId())
                 + " resp=" + session.reply().protocol()
                 + " lib-name=" + asciiString(session.info().libraryName())

@@ -16,14 +16,14 @@ final class ClientOutput {
     private static final Logger LOG = Logger.getLogger(ClientOutput.class.getName());
 
     /// Replies are sent once they have this size, even if there are more requests in the read buffer.
-    private static final int REPLY_BYTES_MAX = 256 * 1024;
+    private static final int FLUSH_THRESHOLD_BYTES = 256 * 1024;
 
     /// A client's requests keep running until it has this many bytes of unread replies. Clients that send a long
     /// pipeline before they read the first reply need this, because client and server would otherwise deadlock.
     private static final long UNREAD_BYTES_MAX = 32 * 1024 * 1024;
 
     /// Shorter replies fill the kernel's buffers so slowly that the periodic check of the clients' memory is enough.
-    private static final int UNCOUNTED_REPLY_BYTES_MAX = 2048;
+    private static final int UNACCOUNTED_REPLY_BYTES_MAX = 2048;
 
     /// The limit for unprocessed and unread data of a client that has not authenticated; as in Redis.
     private static final int UNAUTHENTICATED_UNREAD_BYTES_MAX = 1024;
@@ -63,7 +63,7 @@ final class ClientOutput {
     ///
     /// @return false if the replies are to be sent now
     boolean bufferRepliesIfClientLags() {
-        if (replies.acceptsMoreReplies() || session.reply().size() > replyBytesMax() || session.isReplica()) {
+        if (replies.acceptsMoreReplies() || session.reply().size() > flushThresholdBytes() || session.isReplica()) {
             return false;
         }
         enforceOutputLimit();
@@ -76,7 +76,7 @@ final class ClientOutput {
 
     /// Whether the session's buffer may wait without being counted. A skipped reply may have enlarged it.
     boolean hasOnlyShortReplies() {
-        return session.reply().size() <= UNCOUNTED_REPLY_BYTES_MAX
+        return session.reply().size() <= UNACCOUNTED_REPLY_BYTES_MAX
                 && session.reply().capacity() <= RespWriter.INITIAL_BYTES;
     }
 
@@ -98,7 +98,7 @@ final class ClientOutput {
     ///
     /// @return false if the message was appended, so that the caller must flush the replies
     boolean sendMessage(ByteBuf message) {
-        if (!replies.acceptsMoreReplies() && message.readableBytes() < REPLY_BYTES_MAX) {
+        if (!replies.acceptsMoreReplies() && message.readableBytes() < FLUSH_THRESHOLD_BYTES) {
             session.reply().append(message);
             return false;
         }
@@ -109,23 +109,23 @@ final class ClientOutput {
 
     /// Sends a part of the replication stream, to which no limit of this class applies.
     void sendReplicationStream(ByteBuf message, Runnable onAccepted) {
-        countSent(message);
+        countSentBytes(message);
         channel.writeAndFlush(message).addListener(done -> onAccepted.run());
     }
 
     /// Sends replies, after those that are held.
     private void send(ByteBuf bytes) {
         int capacity = bytes.capacity();
-        boolean mayFillSocket = bytes.readableBytes() > UNCOUNTED_REPLY_BYTES_MAX;
-        countSent(bytes);
+        boolean mayFillSocket = bytes.readableBytes() > UNACCOUNTED_REPLY_BYTES_MAX;
+        countSentBytes(bytes);
         replies.send(bytes, replyGate.sendConditionFor(session));
         enforceOutputLimit();
-        if (mayFillSocket || pendingBytes() > 0) {
+        if (mayFillSocket || socketPendingBytes() > 0) {
             sessions.budget().onBuffersGrown(session, capacity);
         }
     }
 
-    private void countSent(ByteBuf bytes) {
+    private void countSentBytes(ByteBuf bytes) {
         bytesSent += bytes.readableBytes();
         sessions.countBytesSent(bytes.readableBytes());
     }
@@ -164,7 +164,7 @@ final class ClientOutput {
     boolean acceptReplyOrClose(long bytes) {
         long hardBytes =
                 limits.outputLimit(session.subscriptions().isSubscriber()).hardBytes();
-        long unreadBytes = pendingBytes() + bytes;
+        long unreadBytes = socketPendingBytes() + bytes;
         boolean isOverLimit = hardBytes > 0 && unreadBytes > hardBytes;
         if (!isOverLimit && sessions.budget().tryMakeRoomForReply(session, bytes)) {
             return true;
@@ -186,17 +186,17 @@ final class ClientOutput {
 
     /// The bytes of all replies and messages that the client has not read.
     private long unreadBytes() {
-        return pendingBytes() + session.reply().size();
+        return socketPendingBytes() + session.reply().size();
     }
 
-    int replyBytesMax() {
-        return session.isAuthenticated() ? REPLY_BYTES_MAX : UNAUTHENTICATED_UNREAD_BYTES_MAX;
+    int flushThresholdBytes() {
+        return session.isAuthenticated() ? FLUSH_THRESHOLD_BYTES : UNAUTHENTICATED_UNREAD_BYTES_MAX;
     }
 
     /// Whether the number of unread bytes has changed since the last call.
     boolean hasUnreadBytesChanged() {
         long before = lastUnreadBytes;
-        lastUnreadBytes = pendingBytes();
+        lastUnreadBytes = socketPendingBytes();
         return lastUnreadBytes != before;
     }
 
@@ -206,7 +206,7 @@ final class ClientOutput {
     }
 
     /// The bytes that were sent, but that the socket has not taken yet.
-    long pendingBytes() {
+    long socketPendingBytes() {
         var outbound = channel.unsafe().outboundBuffer();
         return replies.waitingBytes() + (outbound == null ? 0 : outbound.totalPendingWriteBytes());
     }

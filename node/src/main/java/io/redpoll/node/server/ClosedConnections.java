@@ -8,16 +8,16 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 /// The memory of a closed client counts as free at once, but only its event loop can free it. That loop may have
 /// thousands of ready sockets and tasks, and each of them may allocate. So it releases these connections before each.
 final class ClosedConnections {
-    private final Queue<ClientConnection> closed = new ConcurrentLinkedQueue<>();
+    private final Queue<ClientConnection> connectionsToRelease = new ConcurrentLinkedQueue<>();
 
     /// Safe for any thread.
     void add(ClientConnection connection) {
-        closed.add(connection);
+        connectionsToRelease.add(connection);
     }
 
     /// Called on the event loop, while it is not in the middle of a command.
     void releaseAll() {
-        for (var next = closed.poll(); next != null; next = closed.poll()) {
+        for (var next = connectionsToRelease.poll(); next != null; next = connectionsToRelease.poll()) {
             next.releaseAfterClose();
         }
     }

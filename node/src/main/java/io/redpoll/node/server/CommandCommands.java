@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 /// The COMMAND commands, from which clients and tools learn the arity, keys and documentation of commands.
 public final class CommandCommands implements Family {
     /// The cost of describing a command with many subcommands, in steps of [Call#expectWork(long)].
-    private static final int STEPS_TO_DESCRIBE = 150;
+    private static final int COST_PER_DESCRIBED_COMMAND = 150;
 
     private final Supplier<CommandTable> table;
 
@@ -54,12 +54,12 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array with the description of each command.
     void command(Call call) {
-        writeAll(call);
+        replyWithAllCommands(call);
     }
 
-    private void writeAll(Call call) {
+    private void replyWithAllCommands(Call call) {
         var commands = table.get().topLevelCommands();
-        call.expectWork((long) STEPS_TO_DESCRIBE * commands.size());
+        call.expectWork((long) COST_PER_DESCRIBED_COMMAND * commands.size());
         call.reply().array(commands.size());
         commands.forEach(each -> CommandInfo.write(each, call.reply()));
     }
@@ -74,10 +74,10 @@ public final class CommandCommands implements Family {
     /// Replies with an array with a description, or nil, for each name; without names, for each command.
     void commandInfo(Call call) {
         if (call.count() == 2) {
-            writeAll(call);
+            replyWithAllCommands(call);
             return;
         }
-        call.expectWork((long) STEPS_TO_DESCRIBE * (call.count() - 2));
+        call.expectWork((long) COST_PER_DESCRIBED_COMMAND * (call.count() - 2));
         call.reply().array(call.count() - 2);
         for (int i = 2; i < call.count(); i++) {
             var found = table.get().find(call.at(i).toString());
@@ -111,7 +111,7 @@ public final class CommandCommands implements Family {
     /// has all commands.
     void commandDocs(Call call) {
         List<Command> asked = table.get().topLevelCommands();
-        call.expectWork((long) STEPS_TO_DESCRIBE * (call.count() > 2 ? call.count() - 2 : asked.size()));
+        call.expectWork((long) COST_PER_DESCRIBED_COMMAND * (call.count() > 2 ? call.count() - 2 : asked.size()));
         if (call.count() > 2) {
             asked = new ArrayList<>();
             for (int i = 2; i < call.count(); i++) {
@@ -173,7 +173,7 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array of keys.
     void commandGetkeys(Call call) {
-        var inner = innerCommand(call);
+        var inner = inspectedCommand(call);
         var keys = findKeyPositions(inner);
         call.reply().array(keys.count());
         for (int i = 0; i < keys.count(); i++) {
@@ -182,7 +182,7 @@ public final class CommandCommands implements Family {
     }
 
     /// The command whose keys are wanted. Its arguments may be passwords, so MONITOR and the logs do not show them.
-    private static Arguments innerCommand(Call call) {
+    private static Arguments inspectedCommand(Call call) {
         call.markSecretFrom(3);
         return call.from(2);
     }
@@ -195,7 +195,7 @@ public final class CommandCommands implements Family {
 
     /// Replies with an array with a pair for each key: the key and its access flags.
     void commandGetkeysandflags(Call call) {
-        var inner = innerCommand(call);
+        var inner = inspectedCommand(call);
         var keys = findKeyPositions(inner);
         var reply = call.reply();
         reply.array(keys.count());

@@ -44,10 +44,10 @@ public final class ConfiguredLimits implements ServerLimits {
                     });
             serverConfig = ServerConfig.lowerMaxclients(config, clientsMaxByDescriptors);
         }
-        logHeapLimit(serverConfig);
+        logIfHeapLimitsClients(serverConfig);
     }
 
-    private static void logHeapLimit(ServerConfig wanted) {
+    private static void logIfHeapLimitsClients(ServerConfig wanted) {
         if (wanted.clientsMax() > ClientBudget.CONNECTIONS_MAX) {
             LOG.log(
                     Level.INFO,
@@ -64,7 +64,7 @@ public final class ConfiguredLimits implements ServerLimits {
                             + clientsMaxByDescriptors);
         }
         if (changed.clientsMax() != serverConfig.clientsMax()) {
-            logHeapLimit(changed);
+            logIfHeapLimitsClients(changed);
         }
         serverConfig = changed;
     }
@@ -134,7 +134,7 @@ public final class ConfiguredLimits implements ServerLimits {
     }
 
     /// `client-output-buffer-limit pubsub`, the hard limit; 0 is none.
-    public long subscriberBytesMax() {
+    public long subscriberOutputBytesMax() {
         return serverConfig.outputLimits().pubsub().hardBytes();
     }
 }

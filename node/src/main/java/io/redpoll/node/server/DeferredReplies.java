@@ -11,19 +11,19 @@ import java.util.List;
 /// tasks sends the writes of the whole turn to the replicas, in one message. Belongs to one event loop.
 final class DeferredReplies {
     /// With more waiting connections, the others allocate their buffers.
-    private static final int BUFFERS_MAX = 64;
+    private static final int REUSED_BUFFERS_MAX = 64;
 
-    private static final int REUSED_BYTES_MAX = 16 * 1024;
+    private static final int REUSED_BUFFER_BYTES_MAX = 16 * 1024;
 
     /// The limit for the long replies of one turn. Further ones are sent at once.
-    private static final int LONG_REPLIES_BYTES_MAX = 1 << 20;
+    private static final int LARGE_REPLIES_BYTES_MAX = 1 << 20;
 
     private static final ThreadLocal<DeferredReplies> PER_EVENT_LOOP = ThreadLocal.withInitial(DeferredReplies::new);
 
     private final List<ClientConnection> waitingConnections = new ArrayList<>();
     private final List<ReusedBuffer> buffers = new ArrayList<>();
     private final Runnable sendAllTask = this::sendAll;
-    private int longRepliesBytes;
+    private int largeRepliesBytes;
 
     private DeferredReplies() {}
 
@@ -33,19 +33,19 @@ final class DeferredReplies {
 
     /// Returns an empty buffer for replies, which the caller must release.
     ByteBuf lendBuffer(ByteBufAllocator allocator) {
-        int index = Math.min(waitingConnections.size(), BUFFERS_MAX - 1);
+        int index = Math.min(waitingConnections.size(), REUSED_BUFFERS_MAX - 1);
         while (buffers.size() <= index) {
-            buffers.add(new ReusedBuffer(RespWriter.INITIAL_BYTES, REUSED_BYTES_MAX));
+            buffers.add(new ReusedBuffer(RespWriter.INITIAL_BYTES, REUSED_BUFFER_BYTES_MAX));
         }
         return buffers.get(index).lend(allocator);
     }
 
     /// Returns false if a buffer with long replies must not wait, because too many are waiting already.
-    boolean tryReserveLongReply(int capacity) {
-        if (capacity > LONG_REPLIES_BYTES_MAX - longRepliesBytes) {
+    boolean tryReserveLargeReply(int capacity) {
+        if (capacity > LARGE_REPLIES_BYTES_MAX - largeRepliesBytes) {
             return false;
         }
-        longRepliesBytes += capacity;
+        largeRepliesBytes += capacity;
         return true;
     }
 
@@ -58,9 +58,9 @@ final class DeferredReplies {
 
     private void sendAll() {
         for (int i = 0; i < waitingConnections.size(); i++) {
-            waitingConnections.get(i).flushDeferred();
+            waitingConnections.get(i).flushDeferredReplies();
         }
         waitingConnections.clear();
-        longRepliesBytes = 0;
+        largeRepliesBytes = 0;
     }
 }

@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
 /// Only a task may hand the loop off. During an I/O event, Netty is half-way through its list of ready sockets.
 final class HandoffEventLoop extends SingleThreadIoEventLoop {
     /// How long the standby thread runs tasks before it checks the sockets again.
-    private static final long TASKS_NS_MAX = TimeUnit.MILLISECONDS.toNanos(10);
+    private static final long TASK_TIME_SLICE_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /// Its thread starts at the first handoff, and is kept because it has buffers of its own.
     private final ExecutorService standbyExecutor = Executors.newSingleThreadExecutor(
             Thread.ofPlatform().name("loop-standby").daemon().factory());
 
-    private final Semaphore loopReturned = new Semaphore(0);
+    private final Semaphore loopReturnedSignal = new Semaphore(0);
     private volatile boolean isHandedOff;
     private volatile @Nullable Thread standbyThread;
 
@@ -74,17 +74,17 @@ final class HandoffEventLoop extends SingleThreadIoEventLoop {
         try {
             while (!isReturnRequested) {
                 runIo();
-                runAllTasks(TASKS_NS_MAX);
+                runAllTasks(TASK_TIME_SLICE_NS);
             }
         } finally {
-            loopReturned.release();
+            loopReturnedSignal.release();
         }
     }
 
     /// Waits until the standby thread has ended its turn. The caller must hold no lock.
     void takeBackFromStandby() {
         execute(() -> isReturnRequested = true);
-        loopReturned.acquireUninterruptibly();
+        loopReturnedSignal.acquireUninterruptibly();
         isHandedOff = false;
     }
 }

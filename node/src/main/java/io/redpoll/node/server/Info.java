@@ -52,7 +52,9 @@ public final class Info {
         boolean defaults = names.isEmpty() || wanted.contains("default");
         var lines = new InfoLines(output);
         for (var section : sections) {
-            if (all || (defaults && section.isDefault()) || wanted.contains(Ascii.toLowerCase(section.title()))) {
+            if (all
+                    || (defaults && section.isShownByDefault())
+                    || wanted.contains(Ascii.toLowerCase(section.title()))) {
                 section.write(lines.beginSection(section.title()));
             }
         }

@@ -53,11 +53,10 @@ final class Listeners implements AutoCloseable {
     private static final Map<String, String> WILDCARDS = Map.of("*", "0.0.0.0", "::*", "::");
 
     /// The numbers are Linux's IPPROTO_IPV6 and IPV6_V6ONLY.
-    private static final ChannelOption<Integer> ONLY_IPV6 = new IntegerUnixChannelOption("IPV6_V6ONLY", 41, 26);
+    private static final ChannelOption<Integer> IPV6_V6ONLY = new IntegerUnixChannelOption("IPV6_V6ONLY", 41, 26);
 
     /// The numbers are Linux's SOL_SOCKET and SO_PASSRIGHTS.
-    private static final ChannelOption<Integer> ACCEPTS_DESCRIPTORS =
-            new IntegerUnixChannelOption("SO_PASSRIGHTS", 1, 83);
+    private static final ChannelOption<Integer> SO_PASSRIGHTS = new IntegerUnixChannelOption("SO_PASSRIGHTS", 1, 83);
 
     /// The limit of Linux for `sun_path`.
     private static final int UNIX_PATH_BYTES_MAX = 107;
@@ -65,7 +64,7 @@ final class Listeners implements AutoCloseable {
     /// As in Redis. Each address takes a file descriptor.
     private static final int ADDRESSES_MAX = 16;
 
-    private static final List<PosixFilePermission> PERMISSIONS_FROM_LAST_BIT = List.of(
+    private static final List<PosixFilePermission> PERMISSIONS_BY_MODE_BIT = List.of(
             PosixFilePermission.OTHERS_EXECUTE,
             PosixFilePermission.OTHERS_WRITE,
             PosixFilePermission.OTHERS_READ,
@@ -136,7 +135,7 @@ final class Listeners implements AutoCloseable {
     /// Changes the port or the addresses. Connected clients stay connected.
     ///
     /// @throws ConfigException if the new ones cannot be bound; the old ones then remain in use
-    synchronized void move(Binding newBinding, int backlog) throws ConfigException {
+    synchronized void rebind(Binding newBinding, int backlog) throws ConfigException {
         if (newBinding.equals(binding)) {
             return;
         }
@@ -188,7 +187,7 @@ final class Listeners implements AutoCloseable {
         }
     }
 
-    /// Takes the port back from another process that has bound it during a [#move(Binding, int)].
+    /// Takes the port back from another process that has bound it during a [#rebind(Binding, int)].
     private synchronized void retryBind(int backlog) {
         boolean isNeeded = isBindRetryScheduled && port() == 0;
         isBindRetryScheduled = false;
@@ -246,7 +245,7 @@ final class Listeners implements AutoCloseable {
         if (!Epoll.isAvailable()) {
             bootstrap.channel(NioServerSocketChannel.class);
         } else if (address.getAddress() instanceof Inet6Address) {
-            bootstrap.channel(EpollServerSocketChannel.class).option(ONLY_IPV6, 1);
+            bootstrap.channel(EpollServerSocketChannel.class).option(IPV6_V6ONLY, 1);
         } else {
             ChannelFactory<ServerChannel> onlyIpv4 = () -> new EpollServerSocketChannel(SocketProtocolFamily.INET);
             bootstrap.channelFactory(onlyIpv4);
@@ -264,33 +263,33 @@ final class Listeners implements AutoCloseable {
             throw new IOException("unixsocket needs Linux");
         }
         Files.deleteIfExists(path);
-        Consumer<Channel> serve = MemoryCeiling.LIMIT_BYTES == 0 ? onAccept : this::acceptWithinBudget;
+        Consumer<Channel> serve = MemoryCeiling.LIMIT_BYTES == 0 ? onAccept : this::acceptUnixIfWithinBudget;
         var bootstrap = newBootstrap(backlog, serve).channel(EpollServerDomainSocketChannel.class);
         var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
                 ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)
-                : bindThroughLink(bootstrap, path);
-        refuseDescriptors(bound);
+                : bindThroughSymlink(bootstrap, path);
+        disableDescriptorPassing(bound);
         if (!group.isEmpty()) {
-            setGroup(path, group);
+            setFileGroup(path, group);
         }
         if (mode != 0) {
-            Files.setPosixFilePermissions(path, permissions(mode));
+            Files.setPosixFilePermissions(path, permissionsOfMode(mode));
         }
         return bound;
     }
 
     /// An event loop would have to close the descriptors that a client sends, and that can block for as long as the
     /// client likes. Accepted sockets inherit the option.
-    private static void refuseDescriptors(Channel serverChannel) {
+    private static void disableDescriptorPassing(Channel serverChannel) {
         try {
-            serverChannel.config().setOption(ACCEPTS_DESCRIPTORS, 0);
+            serverChannel.config().setOption(SO_PASSRIGHTS, 0);
         } catch (ChannelException unknownOption) {
             LOG.log(Level.FINE, "Only Linux 6.16 and later can refuse descriptors on a Unix socket", unknownOption);
         }
     }
 
-    private void acceptWithinBudget(Channel channel) {
-        if (UnixSocketBudget.PROCESS.tryAdmit((UnixChannel) channel)) {
+    private void acceptUnixIfWithinBudget(Channel channel) {
+        if (UnixSocketBudget.PROCESS_WIDE.tryAdmit((UnixChannel) channel)) {
             onAccept.accept(channel);
         } else {
             acceptedSockets.countRefusal();
@@ -300,7 +299,7 @@ final class Listeners implements AutoCloseable {
 
     /// For a path that is too long for the system. Redis binds a short relative path in any `dir`, because it changes
     /// its working directory, which Java cannot do.
-    private static Channel bindThroughLink(ServerBootstrap bootstrap, Path path) throws IOException {
+    private static Channel bindThroughSymlink(ServerBootstrap bootstrap, Path path) throws IOException {
         var temporary = Files.createTempDirectory("redpoll");
         var link = temporary.resolve("dir");
         try {
@@ -314,7 +313,7 @@ final class Listeners implements AutoCloseable {
         }
     }
 
-    private static void setGroup(Path path, String name) throws IOException {
+    private static void setFileGroup(Path path, String name) throws IOException {
         try {
             var group = path.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByGroupName(name);
             Files.getFileAttributeView(path, PosixFileAttributeView.class).setGroup(group);
@@ -323,11 +322,11 @@ final class Listeners implements AutoCloseable {
         }
     }
 
-    private static Set<PosixFilePermission> permissions(int mode) {
+    private static Set<PosixFilePermission> permissionsOfMode(int mode) {
         Set<PosixFilePermission> permissions = EnumSet.noneOf(PosixFilePermission.class);
-        for (int bit = 0; bit < PERMISSIONS_FROM_LAST_BIT.size(); bit++) {
+        for (int bit = 0; bit < PERMISSIONS_BY_MODE_BIT.size(); bit++) {
             if ((mode & 1 << bit) != 0) {
-                permissions.add(PERMISSIONS_FROM_LAST_BIT.get(bit));
+                permissions.add(PERMISSIONS_BY_MODE_BIT.get(bit));
             }
         }
         return permissions;

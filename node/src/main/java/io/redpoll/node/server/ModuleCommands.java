@@ -42,24 +42,24 @@ public final class ModuleCommands implements Family {
             .does("Refused: modules are not supported.")
             .since("4.0.0", "O(1)")
             .by(call -> {
-                throw notSupported();
+                throw notSupportedError();
             });
 
     final Command moduleLoadex = runs("module|loadex path [arg [arg ...]]", ADMIN, NOSCRIPT, NO_ASYNC_LOADING)
             .does("Refused: modules are not supported.")
             .since("7.0.0", "O(1)")
             .by(call -> {
-                throw notSupported();
+                throw notSupportedError();
             });
 
     final Command moduleUnload = runs("module|unload name", ADMIN, NOSCRIPT, NO_ASYNC_LOADING)
             .does("Refused: modules are not supported.")
             .since("4.0.0", "O(1)")
             .by(call -> {
-                throw notSupported();
+                throw notSupportedError();
             });
 
-    private static CommandException notSupported() {
+    private static CommandException notSupportedError() {
         return CommandException.error("Redpoll does not support modules");
     }
 

@@ -21,10 +21,10 @@ final class ReplyQueue implements ReplyGate.Waiter {
     private static final int LARGE_BUFFER_BYTES_MIN = 1024 * 1024;
 
     /// If the other thread is this far behind, the event loop frees the buffer itself.
-    private static final long UNFREED_BYTES_MAX = 4 << 20;
+    private static final long PENDING_RELEASE_BYTES_MAX = 4 << 20;
 
     /// The large buffers of all clients that were sent, and wait for the other thread.
-    private static final AtomicLong UNFREED_BYTES = new AtomicLong();
+    private static final AtomicLong PENDING_RELEASE_BYTES = new AtomicLong();
 
     /// With more unsent data than this, the client counts as slow.
     private static final int WAITING_BYTES_MAX = 64 * 1024;
@@ -101,9 +101,9 @@ final class ReplyQueue implements ReplyGate.Waiter {
             socketWriter.write(bytes);
             return;
         }
-        waitingBytes.addAndGet(countedBytes(bytes));
+        waitingBytes.addAndGet(accountedBytes(bytes));
         if (isLarge(bytes)) {
-            largeBufferSlackBytes.addAndGet(bytes.capacity() - countedBytes(bytes));
+            largeBufferSlackBytes.addAndGet(bytes.capacity() - accountedBytes(bytes));
         }
         waitingReplies.add(new Reply(condition, bytes));
         sendWaitingReplies();
@@ -114,7 +114,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     /// The memory that a buffer counts for: its capacity or, if it is large, only the part that is not sent yet.
-    private static int countedBytes(ByteBuf bytes) {
+    private static int accountedBytes(ByteBuf bytes) {
         return isLarge(bytes) ? bytes.readableBytes() : bytes.capacity();
     }
 
@@ -133,7 +133,7 @@ final class ReplyQueue implements ReplyGate.Waiter {
                 sendPiece(next.bytes());
             } else {
                 waitingReplies.remove();
-                waitingBytes.addAndGet(-countedBytes(next.bytes()));
+                waitingBytes.addAndGet(-accountedBytes(next.bytes()));
                 socketWriter.enqueue(next.bytes());
             }
         }
@@ -190,15 +190,15 @@ final class ReplyQueue implements ReplyGate.Waiter {
     }
 
     private static void releaseInBackground(ByteBuf largeBuffer) {
-        if (UNFREED_BYTES.get() > UNFREED_BYTES_MAX) {
+        if (PENDING_RELEASE_BYTES.get() > PENDING_RELEASE_BYTES_MAX) {
             largeBuffer.release();
             return;
         }
         int capacity = largeBuffer.capacity();
-        UNFREED_BYTES.addAndGet(capacity);
+        PENDING_RELEASE_BYTES.addAndGet(capacity);
         Thread.startVirtualThread(() -> {
             largeBuffer.release();
-            UNFREED_BYTES.addAndGet(-capacity);
+            PENDING_RELEASE_BYTES.addAndGet(-capacity);
         });
     }
 

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /// bytes, never with an announced length. Belongs to the client's event loop; other threads may read the sizes.
 final class RequestBuffer {
     /// If more bytes than this at the start of a buffer have been processed, the rest may move to a smaller buffer.
-    private static final int CONSUMED_BYTES_MAX = 64 * 1024;
+    private static final int COMPACTION_THRESHOLD_BYTES = 64 * 1024;
 
     private @Nullable ByteBuf buffer;
 
@@ -33,7 +33,7 @@ final class RequestBuffer {
 
     /// The bytes, from the buffer's reader index on; null if there are none. The caller skips those that it has run.
     @Nullable
-    ByteBuf get() {
+    ByteBuf unprocessedInput() {
         return buffer;
     }
 
@@ -54,7 +54,7 @@ final class RequestBuffer {
 
     /// A long pipeline would take quadratic time if its rest were copied after each few requests.
     private static boolean isWorthCopying(long consumedBytes, long restBytes) {
-        return consumedBytes > Math.max(CONSUMED_BYTES_MAX, restBytes / 8);
+        return consumedBytes > Math.max(COMPACTION_THRESHOLD_BYTES, restBytes / 8);
     }
 
     /// Shares the bytes between two addresses; null unless they are a large part of a large buffer. The slice keeps
@@ -64,7 +64,7 @@ final class RequestBuffer {
         var kept = buffer;
         return kept == null
                         || isLoopReadBuffer
-                        || endAddress - startAddress <= Math.max(CONSUMED_BYTES_MAX, kept.capacity() / 3)
+                        || endAddress - startAddress <= Math.max(COMPACTION_THRESHOLD_BYTES, kept.capacity() / 3)
                 ? null
                 : kept.retainedSlice((int) (startAddress - kept.memoryAddress()), (int) (endAddress - startAddress));
     }
@@ -74,7 +74,7 @@ final class RequestBuffer {
         return kept == null ? 0 : kept.readableBytes();
     }
 
-    long freeBytes() {
+    long spareCapacityBytes() {
         var kept = buffer;
         return kept == null || isLoopReadBuffer ? 0 : kept.writableBytes();
     }

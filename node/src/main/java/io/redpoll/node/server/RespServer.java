@@ -90,15 +90,15 @@ public final class RespServer implements AutoCloseable {
         this.listeners = new Listeners(acceptor, loops, sockets, "port", plain);
         this.tlsListeners = new Listeners(acceptor, loops, sockets, "tls-port", encrypted);
         this.externalListeners =
-                new Listeners(acceptor, loops, sockets, "cluster-external-port", withExternalMark(plain));
-        this.externalTlsListeners =
-                new Listeners(acceptor, loops, sockets, "cluster-external-tls-port", withExternalMark(encrypted));
+                new Listeners(acceptor, loops, sockets, "cluster-external-port", markingClientsAsExternal(plain));
+        this.externalTlsListeners = new Listeners(
+                acceptor, loops, sockets, "cluster-external-tls-port", markingClientsAsExternal(encrypted));
         new ClientLimitEnforcer(sessions, handshakes, acceptor).start();
         loopWatch.addLoops(loops);
         loopWatch.addLoops(acceptor);
     }
 
-    private static Consumer<Channel> withExternalMark(Consumer<Channel> accept) {
+    private static Consumer<Channel> markingClientsAsExternal(Consumer<Channel> accept) {
         return accept.andThen(channel -> channel.attr(IS_EXTERNAL_CLIENT).set(true));
     }
 
@@ -142,7 +142,7 @@ public final class RespServer implements AutoCloseable {
     /// Changes the port or the addresses. Connected clients stay connected.
     ///
     /// @throws ConfigException if the new ones cannot be bound; the old ones then remain in use
-    public void move(ServerConfig config) throws ConfigException {
+    public void rebind(ServerConfig config) throws ConfigException {
         var ports = new LinkedHashMap<Listeners, Integer>();
         ports.put(listeners, config.port());
         ports.put(tlsListeners, config.tlsPort());
@@ -153,29 +153,30 @@ public final class RespServer implements AutoCloseable {
         }
         boolean needsTlsPort =
                 config.port() != 0 && config.port() == tlsListeners.binding().port();
-        move(needsTlsPort ? ports.reversed() : ports, config);
+        rebind(needsTlsPort ? ports.reversed() : ports, config);
     }
 
     /// Moves all listeners to their new ports, or none. The order matters, because one may free a port that the
     /// next needs.
-    private static void move(SequencedMap<Listeners, Integer> ports, ServerConfig config) throws ConfigException {
+    private static void rebind(SequencedMap<Listeners, Integer> ports, ServerConfig config) throws ConfigException {
         if (ports.isEmpty()) {
             return;
         }
         var first = ports.pollFirstEntry();
         var before = first.getKey().binding();
-        first.getKey().move(new Listeners.Binding(config.bindAddresses(), first.getValue()), config.tcpBacklog());
+        first.getKey().rebind(new Listeners.Binding(config.bindAddresses(), first.getValue()), config.tcpBacklog());
         try {
-            move(ports, config);
+            rebind(ports, config);
         } catch (ConfigException e) {
-            first.getKey().move(before, config.tcpBacklog());
+            first.getKey().rebind(before, config.tcpBacklog());
             throw e;
         }
     }
 
     /// Refuses a CONFIG REWRITE unless the next start has the present addresses and ports, or those of this start.
     /// Only these are known to work. The command line, for instance, may combine its port with a new `bind`.
-    public void requireKnownBindings(ServerConfig rewrittenConfig, ServerConfig startupConfig) throws ConfigException {
+    public void requireBindingsKnownToWork(ServerConfig rewrittenConfig, ServerConfig startupConfig)
+            throws ConfigException {
         if (!isListening()) {
             throw ConfigRewrite.wouldNotStartError("it would listen nowhere");
         }
@@ -199,7 +200,7 @@ public final class RespServer implements AutoCloseable {
     }
 
     /// Whether the server listens on the ports that this configuration names.
-    public boolean listensAt(ServerConfig config) {
+    public boolean listensOnPortsOf(ServerConfig config) {
         return listeners.binding().port() == config.port()
                 && tlsListeners.binding().port() == config.tlsPort();
     }

@@ -23,7 +23,7 @@ import io.redpoll.node.store.Keyspace;
 
 /// Commands for the server as a whole: INFO, TIME, FLUSHALL, SHUTDOWN and so on.
 public final class ServerCommands implements Family {
-    private static final String SHUTDOWN_FAILED = "ERR Errors trying to SHUTDOWN. Check logs.";
+    private static final String SHUTDOWN_FAILED_MESSAGE = "ERR Errors trying to SHUTDOWN. Check logs.";
 
     private static final int ALL_DATABASES = -1;
 
@@ -133,8 +133,8 @@ public final class ServerCommands implements Family {
     /// saving the data failed, unless FORCE is given. ABORT replies with OK, or with an error if no shutdown is in
     /// progress.
     void shutdown(Call call) {
-        var options = ShutdownOptions.of(call);
-        if (!options.abort()) {
+        var options = ShutdownOptions.parse(call);
+        if (!options.isAbort()) {
             beginShutdown(call, options);
         } else if (shutdown.abort()) {
             call.reply().ok();
@@ -147,9 +147,10 @@ public final class ServerCommands implements Family {
         var session = call.session();
         session.beginWait(() -> {});
         shutdown.begin(
-                options.saving(),
-                options.now(),
-                options.force(),
-                () -> session.connection().execute(() -> session.replyAndWake(reply -> reply.error(SHUTDOWN_FAILED))));
+                options.saveMode(),
+                options.skipsReplicaWait(),
+                options.isForced(),
+                () -> session.connection()
+                        .execute(() -> session.replyAndWake(reply -> reply.error(SHUTDOWN_FAILED_MESSAGE))));
     }
 }

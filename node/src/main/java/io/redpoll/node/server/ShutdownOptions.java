@@ -6,9 +6,9 @@ import io.redpoll.node.command.Call;
 import io.redpoll.node.server.Shutdown.Saving;
 
 /// The options of SHUTDOWN, on a node or a sentinel.
-public record ShutdownOptions(Saving saving, boolean now, boolean force, boolean abort) {
+public record ShutdownOptions(Saving saveMode, boolean skipsReplicaWait, boolean isForced, boolean isAbort) {
     /// Throws a syntax error if an option is unknown, or contradicts another one.
-    public static ShutdownOptions of(Call call) {
+    public static ShutdownOptions parse(Call call) {
         var saving = Saving.AS_CONFIGURED;
         boolean now = false;
         boolean force = false;

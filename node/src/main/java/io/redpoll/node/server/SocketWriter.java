@@ -19,7 +19,7 @@ final class SocketWriter {
     private final @Nullable Socket socket;
 
     /// The capacity of the largest buffer since Netty's queue was last empty. Other threads may read an outdated value.
-    private int largestQueuedBytes;
+    private int largestQueuedBufferBytes;
 
     /// @param channel a channel that has its TLS handler already, if it is encrypted
     SocketWriter(Channel channel) {
@@ -46,7 +46,7 @@ final class SocketWriter {
     void enqueue(ByteBuf bytes) {
         var queued = channel.unsafe().outboundBuffer();
         boolean isFirst = queued == null || queued.totalPendingWriteBytes() == 0;
-        largestQueuedBytes = Math.max(isFirst ? 0 : largestQueuedBytes, bytes.capacity());
+        largestQueuedBufferBytes = Math.max(isFirst ? 0 : largestQueuedBufferBytes, bytes.capacity());
         if (queued == null || queued.size() < QUEUED_BUFFERS_MAX) {
             channel.write(bytes, channel.voidPromise());
         } else {
@@ -61,7 +61,7 @@ final class SocketWriter {
         if (queued == null) {
             return 0;
         }
-        return Math.max(queued.totalPendingWriteBytes(), (long) queued.size() * largestQueuedBytes);
+        return Math.max(queued.totalPendingWriteBytes(), (long) queued.size() * largestQueuedBufferBytes);
     }
 
     /// Consumes as many bytes as the socket accepts now.

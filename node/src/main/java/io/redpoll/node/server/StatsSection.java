@@ -26,9 +26,9 @@ public final class StatsSection implements InfoSection {
     private final AclLog aclLog;
     private final Channels channels;
     private final @Nullable Tracking tracking;
-    private final Supplier<Synchronizations> currentSynchronizations;
+    private final Supplier<Synchronizations> currentSyncCounts;
     private final Supplier<Defragmenter.Statistics> defragStatistics;
-    private volatile Synchronizations synchronizationsAtReset = new Synchronizations(0, 0, 0);
+    private volatile Synchronizations syncCountsAtReset = new Synchronizations(0, 0, 0);
     private final Rate commandRate = new Rate();
     private final Rate inputByteRate = new Rate();
     private final Rate outputByteRate = new Rate();
@@ -36,10 +36,10 @@ public final class StatsSection implements InfoSection {
 
     /// How replicas were synchronized.
     ///
-    /// @param full number of full resynchronizations
-    /// @param partial number of partial resynchronizations
-    /// @param refused number of refused requests for a partial resynchronization
-    public record Synchronizations(long full, long partial, long refused) {}
+    /// @param fullSyncs number of full resynchronizations
+    /// @param partialSyncs number of partial resynchronizations
+    /// @param refusedPartialSyncs number of refused requests for a partial resynchronization
+    public record Synchronizations(long fullSyncs, long partialSyncs, long refusedPartialSyncs) {}
 
     /// For a process without keys.
     public StatsSection(Counters counters, Sessions sessions, AclLog aclLog, Channels channels) {
@@ -59,7 +59,7 @@ public final class StatsSection implements InfoSection {
             AclLog aclLog,
             Channels channels,
             @Nullable Tracking tracking,
-            Supplier<Synchronizations> currentSynchronizations,
+            Supplier<Synchronizations> currentSyncCounts,
             Supplier<Defragmenter.Statistics> defragStatistics) {
         this.defragStatistics = defragStatistics;
         this.counters = counters;
@@ -67,11 +67,11 @@ public final class StatsSection implements InfoSection {
         this.aclLog = aclLog;
         this.channels = channels;
         this.tracking = tracking;
-        this.currentSynchronizations = currentSynchronizations;
+        this.currentSyncCounts = currentSyncCounts;
         counters.addResetListener(() -> {
             sessions.resetCounts();
             aclLog.resetCounts();
-            synchronizationsAtReset = currentSynchronizations.get();
+            syncCountsAtReset = currentSyncCounts.get();
         });
     }
 
@@ -91,10 +91,12 @@ public final class StatsSection implements InfoSection {
 
     @Override
     public void write(InfoLines to) {
-        var now = currentSynchronizations.get();
-        var before = synchronizationsAtReset;
+        var now = currentSyncCounts.get();
+        var before = syncCountsAtReset;
         var synchronizations = new Synchronizations(
-                now.full() - before.full(), now.partial() - before.partial(), now.refused() - before.refused());
+                now.fullSyncs() - before.fullSyncs(),
+                now.partialSyncs() - before.partialSyncs(),
+                now.refusedPartialSyncs() - before.refusedPartialSyncs());
         to.line("total_connections_received", sessions.acceptedCount())
                 .line("total_commands_processed", counters.sumOverLoops(loop -> loop.processedCommands))
                 .line("instantaneous_ops_per_sec", commandRate.perSecond())
@@ -107,9 +109,9 @@ public final class StatsSection implements InfoSection {
                 .line("instantaneous_input_repl_kbps", 0, 2)
                 .line("instantaneous_output_repl_kbps", 0, 2)
                 .line("rejected_connections", sessions.rejectedCount())
-                .line("sync_full", synchronizations.full())
-                .line("sync_partial_ok", synchronizations.partial())
-                .line("sync_partial_err", synchronizations.refused())
+                .line("sync_full", synchronizations.fullSyncs())
+                .line("sync_partial_ok", synchronizations.partialSyncs())
+                .line("sync_partial_err", synchronizations.refusedPartialSyncs())
                 .line("expired_keys", counters.expiredKeys.sum())
                 .line("expired_subkeys", counters.expiredSubkeys.sum())
                 .line("expired_stale_perc", 0, 2)

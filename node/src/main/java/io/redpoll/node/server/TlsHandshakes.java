@@ -60,10 +60,10 @@ final class TlsHandshakes {
     private static final int RECEIVED_BYTES_MAX = 64 << 10;
 
     /// Enough for the first message of a client.
-    private static final int UNCHARGED_BYTES_MAX = 2 << 10;
+    private static final int FIRST_MESSAGE_BYTES_MAX = 2 << 10;
 
     /// Enough for a client's certificate with those of two authorities.
-    private static final int UNCHECKED_CHAIN_BYTES_MAX = 5 << 10;
+    private static final int SMALL_CERT_CHAIN_BYTES_MAX = 5 << 10;
 
     /// So many handshakes, and so many sessions, need no room under the ceiling: for peers and operators.
     static final int ALWAYS_ADMITTED_COUNT = 32;
@@ -73,7 +73,7 @@ final class TlsHandshakes {
     private static final long SESSIONS_MAX = HeapBudget.CLIENTS.bytesMax() / (10 << 10);
 
     /// The margin above the ceiling has room for incomplete records of so many sessions.
-    static final int GROWING_SESSIONS_MAX = 256;
+    static final int SESSIONS_WHEN_EXHAUSTED_MAX = 256;
 
     /// Clients cannot write the process this far above the ceiling, so its JVM has grown.
     private static final long CEILING_EXCESS_BYTES_MAX = 10 << 20;
@@ -96,7 +96,7 @@ final class TlsHandshakes {
 
     /// The clients and peers that have completed their handshake, oldest first.
     @GuardedBy("this")
-    private final SequencedSet<Channel> completedChannels = new LinkedHashSet<>();
+    private final SequencedSet<Channel> establishedChannels = new LinkedHashSet<>();
 
     /// @param serveClient starts serving a connection as a client of the given user; called on the connection's
     ///     event loop
@@ -117,12 +117,12 @@ final class TlsHandshakes {
         var sslHandler = tlsContext.newHandler(channel.alloc());
         boolean isNative = usesNativeEngine(sslHandler);
         int newBytes = handshakeHeapBytes(isNative, 0);
-        for (var displaced = displacePendingIfFull(newBytes);
+        for (var displaced = evictPendingHandshakeIfFull(newBytes);
                 displaced != null;
-                displaced = displacePendingIfFull(newBytes)) {
+                displaced = evictPendingHandshakeIfFull(newBytes)) {
             reject(displaced);
         }
-        addPending(channel, newBytes);
+        addPendingHandshake(channel, newBytes);
         channel.closeFuture().addListener(closed -> removeClosedChannel(channel));
         if (!isNative) {
             channel.pipeline().addLast(new KeyUpdateLimit());
@@ -147,7 +147,7 @@ final class TlsHandshakes {
 
     /// Sessions that were idle while the memory filled may all begin a record now. Peers have their own limits.
     private void closeIfMemoryExhausted(Channel channel) {
-        if (sessionCount.get() > GROWING_SESSIONS_MAX
+        if (sessionCount.get() > SESSIONS_WHEN_EXHAUSTED_MAX
                 && ceiling.isExhausted()
                 && channel.pipeline().get(Http2ConnectionHandler.class) == null) {
             sessions.budget().countEviction();
@@ -161,7 +161,7 @@ final class TlsHandshakes {
         if (ceiling.hasRoom(-CEILING_EXCESS_BYTES_MAX)) {
             return;
         }
-        var newest = removeNewestCompleted();
+        var newest = removeNewestEstablished();
         if (!newest.isEmpty()) {
             LOG.log(Level.WARNING, "Closing {0} TLS connections: the process is near its memory limit", newest.size());
         }
@@ -174,23 +174,23 @@ final class TlsHandshakes {
         }
     }
 
-    private synchronized List<Channel> removeNewestCompleted() {
-        int count =
-                Math.clamp((long) completedChannels.size() - ALWAYS_ADMITTED_COUNT, 0, completedChannels.size() / 8);
-        var newest = completedChannels.reversed().stream().limit(count).toList();
-        newest.forEach(completedChannels::remove);
+    private synchronized List<Channel> removeNewestEstablished() {
+        int count = Math.clamp(
+                (long) establishedChannels.size() - ALWAYS_ADMITTED_COUNT, 0, establishedChannels.size() / 8);
+        var newest = establishedChannels.reversed().stream().limit(count).toList();
+        newest.forEach(establishedChannels::remove);
         return newest;
     }
 
-    private synchronized void addCompleted(Channel channel) {
+    private synchronized void addEstablished(Channel channel) {
         if (channel.isOpen()) {
-            completedChannels.add(channel);
+            establishedChannels.add(channel);
         }
     }
 
     private synchronized void removeClosedChannel(Channel channel) {
-        removePending(channel);
-        completedChannels.remove(channel);
+        removePendingHandshake(channel);
+        establishedChannels.remove(channel);
     }
 
     private static boolean usesNativeEngine(SslHandler sslHandler) {
@@ -202,11 +202,11 @@ final class TlsHandshakes {
                 ? NATIVE_ENGINE_HEAP_BYTES
                 : JDK_ENGINE_HEAP_BYTES
                         + HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE
-                                * Math.max(0, receivedBytes - UNCHARGED_BYTES_MAX);
+                                * Math.max(0, receivedBytes - FIRST_MESSAGE_BYTES_MAX);
     }
 
     /// Removes a pending connection; null if there is room for another one that takes this much heap.
-    private synchronized @Nullable Channel displacePendingIfFull(int newBytes) {
+    private synchronized @Nullable Channel evictPendingHandshakeIfFull(int newBytes) {
         int count = heapBytesByPendingChannel.size();
         if (count < ALWAYS_ADMITTED_COUNT) {
             return null;
@@ -222,11 +222,11 @@ final class TlsHandshakes {
                 .skip(count / 2)
                 .findFirst()
                 .orElseThrow();
-        removePending(displaced);
+        removePendingHandshake(displaced);
         return displaced;
     }
 
-    private synchronized void addPending(Channel channel, int heapBytes) {
+    private synchronized void addPendingHandshake(Channel channel, int heapBytes) {
         heapBytesByPendingChannel.put(channel, heapBytes);
         heapAccount.charge(heapBytes);
     }
@@ -244,7 +244,7 @@ final class TlsHandshakes {
         return heapBytesByPendingChannel.size() <= ALWAYS_ADMITTED_COUNT || ceiling.hasRoom(0);
     }
 
-    private synchronized void removePending(Channel channel) {
+    private synchronized void removePendingHandshake(Channel channel) {
         var heapBytes = heapBytesByPendingChannel.remove(channel);
         if (heapBytes != null) {
             heapAccount.release(heapBytes);
@@ -258,7 +258,7 @@ final class TlsHandshakes {
                 && (count >= SESSIONS_MAX || ceiling.availableBytes() < HANDSHAKE_NATIVE_BYTES_MAX)) {
             return false;
         }
-        removePending(channel);
+        removePendingHandshake(channel);
         sessionCount.incrementAndGet();
         channel.closeFuture().addListener(closed -> sessionCount.decrementAndGet());
         return true;
@@ -267,7 +267,7 @@ final class TlsHandshakes {
     /// Closes a connection for which there was no memory, unless there is now or the limits for peers apply to it.
     private void retryAdmissionOrReject(Channel channel) {
         if (channel.pipeline().get(ClientConnection.class) == null) {
-            removePending(channel);
+            removePendingHandshake(channel);
         } else if (!tryAdmitSession(channel)) {
             reject(channel);
         }
@@ -296,7 +296,7 @@ final class TlsHandshakes {
                     HandshakeLimit.freeTlsEngine(context.channel());
                 } else if (handshake.isSuccess()) {
                     var channel = context.channel();
-                    addCompleted(channel);
+                    addEstablished(channel);
                     if (!tryAdmitSession(channel)) {
                         var check = context.executor()
                                 .schedule(
@@ -323,7 +323,7 @@ final class TlsHandshakes {
         /// keeps only its certificates there.
         private boolean lacksHeapForSession(SslHandler sslHandler) {
             boolean isSmall =
-                    usesNativeEngine(sslHandler) && certificateChainBytes(sslHandler) <= UNCHECKED_CHAIN_BYTES_MAX;
+                    usesNativeEngine(sslHandler) && certificateChainBytes(sslHandler) <= SMALL_CERT_CHAIN_BYTES_MAX;
             return !isSmall && !MeasuredHeap.hasRoomForClient(0);
         }
 

@@ -29,9 +29,11 @@ public final class TlsSection implements InfoSection {
     public void write(InfoLines to) {
         long nowMs = clock.nowMs();
         var all = tls.certificatesOrNull();
-        write("server", all == null ? null : all.server().chain().getFirst(), nowMs, to);
-        write("client", all == null ? null : all.client().chain().getFirst(), nowMs, to);
-        write("ca", all == null ? null : firstToExpire(all.authorities()), nowMs, to);
+        writeCertificateFields(
+                "server", all == null ? null : all.server().chain().getFirst(), nowMs, to);
+        writeCertificateFields(
+                "client", all == null ? null : all.client().chain().getFirst(), nowMs, to);
+        writeCertificateFields("ca", all == null ? null : firstToExpire(all.authorities()), nowMs, to);
     }
 
     /// The certificate that expires first; null if the list is empty.
@@ -41,7 +43,8 @@ public final class TlsSection implements InfoSection {
                 .orElse(null);
     }
 
-    private static void write(String name, @Nullable X509Certificate certificate, long nowMs, InfoLines to) {
+    private static void writeCertificateFields(
+            String name, @Nullable X509Certificate certificate, long nowMs, InfoLines to) {
         to.line(
                 "tls_" + name + "_cert_serial",
                 certificate == null

@@ -25,7 +25,7 @@ final class UnixSocketBudget {
     private static final int SEND_BUFFER_BYTES = 3 << 10;
 
     /// Linux doubles SO_SNDBUF, and the last write may exceed that by half. The rest is for the socket itself.
-    static final int CONNECTION_BYTES = 4 * SEND_BUFFER_BYTES;
+    static final int BYTES_PER_CONNECTION = 4 * SEND_BUFFER_BYTES;
 
     /// How many closed connections are checked for each new one.
     private static final int CHECKS_PER_ADMISSION_MAX = 8;
@@ -37,7 +37,7 @@ final class UnixSocketBudget {
     private static final int MEMORY_SHARE_DIVISOR = 16;
 
     /// Closed connections outlast their server, which a sentinel replaces when it leaves a cluster.
-    static final UnixSocketBudget PROCESS = new UnixSocketBudget(
+    static final UnixSocketBudget PROCESS_WIDE = new UnixSocketBudget(
             MemoryCeiling.LIMIT_BYTES / MEMORY_SHARE_DIVISOR,
             AcceptedSockets.descriptorLimit(FileDescriptors.OPEN_FILES_MAX));
 
@@ -56,8 +56,8 @@ final class UnixSocketBudget {
 
     /// @param descriptorLimit see [AcceptedSockets#descriptorLimit(long)]
     UnixSocketBudget(long bytesMax, long descriptorLimit) {
-        long connectionsMax = Math.min(bytesMax / CONNECTION_BYTES, descriptorLimit / DESCRIPTOR_SHARE_DIVISOR);
-        this.bytesMax = connectionsMax * CONNECTION_BYTES;
+        long connectionsMax = Math.min(bytesMax / BYTES_PER_CONNECTION, descriptorLimit / DESCRIPTOR_SHARE_DIVISOR);
+        this.bytesMax = connectionsMax * BYTES_PER_CONNECTION;
         this.descriptorLimit = descriptorLimit;
     }
 
@@ -66,7 +66,7 @@ final class UnixSocketBudget {
     /// @return false if there is no memory or no descriptor for it
     synchronized boolean tryAdmit(UnixChannel channel) {
         releaseDrainedSockets(CHECKS_PER_ADMISSION_MAX);
-        if (usedBytes + CONNECTION_BYTES > bytesMax) {
+        if (usedBytes + BYTES_PER_CONNECTION > bytesMax) {
             return false;
         }
         channel.config().setOption(ChannelOption.SO_SNDBUF, SEND_BUFFER_BYTES);
@@ -74,7 +74,7 @@ final class UnixSocketBudget {
         if (duplicate == null) {
             return false;
         }
-        addUsedBytes(CONNECTION_BYTES);
+        addUsedBytes(BYTES_PER_CONNECTION);
         if (duplicate.intValue() >= descriptorLimit) {
             release(duplicate);
             return false;
@@ -93,7 +93,7 @@ final class UnixSocketBudget {
     }
 
     /// The closed connections may have the descriptors that a new one would need.
-    private synchronized void runScheduledCheck() {
+    private synchronized void checkClosedSockets() {
         isCheckScheduled = false;
         releaseDrainedSockets(closedWithUnreadReplies.size());
     }
@@ -112,7 +112,7 @@ final class UnixSocketBudget {
             if (!isCheckScheduled) {
                 isCheckScheduled = true;
                 CompletableFuture.delayedExecutor(1, TimeUnit.SECONDS, Thread::startVirtualThread)
-                        .execute(this::runScheduledCheck);
+                        .execute(this::checkClosedSockets);
             }
         } else {
             release(duplicate);
@@ -121,7 +121,7 @@ final class UnixSocketBudget {
 
     @GuardedBy("this")
     private void release(Socket duplicate) {
-        addUsedBytes(-CONNECTION_BYTES);
+        addUsedBytes(-BYTES_PER_CONNECTION);
         SocketDuplicate.close(duplicate);
     }
 

@@ -23,12 +23,12 @@ import io.redpoll.proto.peer.Right;
 
 /// UPGRADE, with which nodes, sentinels and tools switch a connection from RESP to gRPC.
 public final class UpgradeCommands implements Family {
-    private final PeerServer server;
-    private final PeerRights rights;
+    private final PeerServer peerServer;
+    private final PeerRights peerRights;
 
-    public UpgradeCommands(PeerServer server, PeerRights rights) {
-        this.server = server;
-        this.rights = rights;
+    public UpgradeCommands(PeerServer peerServer, PeerRights peerRights) {
+        this.peerServer = peerServer;
+        this.peerRights = peerRights;
     }
 
     @Override
@@ -56,8 +56,8 @@ public final class UpgradeCommands implements Family {
         if (session.subscriptions().isSubscriber() || session.subscriptions().isMonitor() || session.isReplica()) {
             throw CommandException.error("UPGRADE is not allowed after SUBSCRIBE, MONITOR or PSYNC");
         }
-        var peer = rights.toPeerUser(user);
-        if (!server.hasRoomFor(peer)) {
+        var peer = peerRights.toPeerUser(user);
+        if (!peerServer.hasRoomFor(peer)) {
             throw CommandException.error("max number of peers reached");
         }
         boolean isStream = call.count() > 1;
@@ -65,8 +65,8 @@ public final class UpgradeCommands implements Family {
             throw CommandException.SYNTAX;
         }
         boolean mayStayOnClientLoop = isStream && peer.hasRight(Right.REPLICATION);
-        connection.handOver(
-                channel -> server.accept(channel, peer, mayStayOnClientLoop && hasSingleEventLoop(channel)));
+        connection.handOverChannel(
+                channel -> peerServer.accept(channel, peer, mayStayOnClientLoop && hasSingleEventLoop(channel)));
     }
 
     /// If one event loop runs all writes, it also sends them to the replicas. If there are several, none of them may

@@ -43,7 +43,7 @@ public final class UserAccounts implements AutoCloseable {
         auditLog = aclConfig.auditLogFile().isEmpty()
                 ? new AuditLog()
                 : new AuditLog(directory.resolve(aclConfig.auditLogFile()), clock);
-        aclLog = new AclLog(() -> AclConfig.of(config).logLengthMax(), ClientLine::of, clock, auditLog);
+        aclLog = new AclLog(() -> AclConfig.of(config).logLengthMax(), ClientLine::format, clock, auditLog);
         users = new Users(aclLog, () -> AclConfig.of(config).allowsAllChannels());
         users.setDefaultPasswords(SecurityConfig.of(config).passwords());
         users.setClusterSecrets(config.subscribe(ClusterConfig::secrets, users::setClusterSecrets));
@@ -65,7 +65,7 @@ public final class UserAccounts implements AutoCloseable {
 
     /// Creates the object through which ACL commands and the cluster change users. From now on `requirepass` can
     /// change, and CONFIG REWRITE writes the users.
-    public UserChanges changes(Sessions sessions, Channels channels, UserChanges.Cluster cluster) {
+    public UserChanges newUserChanges(Sessions sessions, Channels channels, UserChanges.Cluster cluster) {
         var changes = new UserChanges(
                 users,
                 aclFile,

@@ -28,7 +28,7 @@ class VerdictTest {
             """;
 
     @Test
-    void excuseCoversTheKeysOfItsCommandAndNoOthers() {
+    void knownDifferenceCoversOnlyTheKeysOfItsCommand() {
         var verdict = verdict(
                 "reply and keys",
                 outcome("GETSET s1 x", "a", Map.of(S1, string("1", -1), S2, string("1", -1))),
@@ -38,7 +38,7 @@ class VerdictTest {
     }
 
     @Test
-    void excuseForAReplyCoversNoData() {
+    void knownReplyDifferenceDoesNotCoverData() {
         var verdict = verdict(
                 "reply",
                 outcome("GETSET s1 x", "a", Map.of(S1, string("1", -1))),
@@ -47,7 +47,7 @@ class VerdictTest {
     }
 
     @Test
-    void excuseThatMatchesNoReplyCoversNoKeys() {
+    void knownDifferenceThatMatchesNoReplyCoversNoKeys() {
         var verdict = verdict(
                 "reply and keys",
                 outcome("GETSET s1 x", "a", Map.of(S1, string("1", -1))),
@@ -89,7 +89,7 @@ class VerdictTest {
     }
 
     @Test
-    void everyExcuseNeedsAnExample() {
+    void everyKnownDifferenceNeedsAnExample() {
         assertThrows(IllegalArgumentException.class, () -> Excuse.parseAll(EXCUSE.formatted("reply")));
         for (var server : RealServer.values()) {
             assertFalse(Excuse.of(server).isEmpty());

@@ -410,7 +410,7 @@ public final class ModelNode implements AutoCloseable {
         walk.saveRemainingRecords();
         var other = empty();
         try (var applier = other.dispatch.appliers().forJournal(other.keyspace)) {
-            for (var piece = snapshot.takePiece(); piece != null; piece = snapshot.takePiece()) {
+            for (var piece = snapshot.takePendingBytes(); piece != null; piece = snapshot.takePendingBytes()) {
                 applier.applySnapshotCommands(piece.memoryAddress(), piece.readableBytes());
                 piece.release();
             }

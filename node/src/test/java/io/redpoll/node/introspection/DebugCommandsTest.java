@@ -26,7 +26,7 @@ class DebugCommandsTest {
     }
 
     @Test
-    void testOnlySubcommandsReplyLikeRedis() {
+    void subcommandsMeantForTestsReplyLikeRedis() {
         try (var node = TestServers.start("--enable-debug-command", "local")) {
             transcriptWith(node, """
                 > DEBUG SLEEP 0.001
@@ -102,7 +102,7 @@ class DebugCommandsTest {
                 "true",
                 "false"
             })
-    void protocolShowsEveryType(String type) throws IOException {
+    void debugProtocolReturnsEveryRespType(String type) throws IOException {
         try (var node = TestServers.start("--enable-debug-command", "yes");
                 var peer = new RespClient(node.port())) {
             var inResp2 = peer.ask("DEBUG PROTOCOL " + type);
@@ -114,7 +114,7 @@ class DebugCommandsTest {
     }
 
     @Test
-    void protocolShowsPushesAndAttributes() throws IOException {
+    void debugProtocolReturnsPushesAndAttributes() throws IOException {
         try (var node = TestServers.start("--enable-debug-command", "yes");
                 var peer = new RespClient(node.port())) {
             assertEquals("-ERR RESP2 is not supported by this command", peer.ask("DEBUG PROTOCOL push"));

@@ -101,7 +101,7 @@ class MemoryCommandsTest {
     }
 
     @Test
-    void purgeFreesGapsThatAreBelowTheThreshold() throws IOException {
+    void purgeDefragmentsEvenBelowTheThreshold() throws IOException {
         try (var node = TestServers.start("--active-defrag-ignore-bytes", "1gb");
                 var peer = new RespClient(node.port())) {
             peer.ask("EVAL \"for i = 1, 40000 do redis.call('SETRANGE', i, 999, 'x') end"

@@ -115,7 +115,7 @@ class AofUpgradeTest {
     }
 
     @Test
-    void oldFileMayBeginWithASnapshotAndEndInsideACommand() throws IOException {
+    void legacyAofMayHaveAnRdbPreambleAndATruncatedCommand() throws IOException {
         try (var node = node("no");
                 var peer = new RespClient(node.port())) {
             peer.ask("SET old value");
@@ -160,7 +160,7 @@ class AofUpgradeTest {
     }
 
     @Test
-    void anRdbFileBecomesTheBaseWithoutRoomForACopy() throws IOException {
+    void rdbFileBecomesTheAofBaseEvenWithoutDiskSpaceForACopy() throws IOException {
         try (var node = node("no");
                 var peer = new RespClient(node.port())) {
             peer.ask("SET old value");

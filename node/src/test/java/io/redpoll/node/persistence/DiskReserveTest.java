@@ -126,7 +126,7 @@ class DiskReserveTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"always", "everysec", "no"})
-    void writesStopUntilThereIsRoomAndNoneIsLost(String fsync) throws IOException {
+    void writesStopUntilDiskSpaceIsFreeAndNoneIsLost(String fsync) throws IOException {
         var server = new Server("--appendfsync " + fsync);
         var client = server.client;
         var queued = server.connect();
@@ -150,7 +150,7 @@ class DiskReserveTest {
     }
 
     @Test
-    void aWriteBeyondTheReserveIsAcknowledgedOnlyWhenThereIsRoom() throws IOException {
+    void writeBeyondTheReserveWaitsForDiskSpace() throws IOException {
         var server = new Server("");
         var writer = server.connect();
         server.takeAllRoom();
@@ -189,7 +189,7 @@ class DiskReserveTest {
 
     @Test
     @Rotates
-    void aLongSeriesOfFailedRewritesIsSlowedDown() throws IOException {
+    void repeatedlyFailingRewritesBackOff() throws IOException {
         var server = new Server("");
         assertEquals("+OK", server.client.ask("SET large " + LARGE));
         assertEquals("+OK", server.client.ask("CONFIG SET rdbcompression no"));
@@ -209,7 +209,7 @@ class DiskReserveTest {
     }
 
     @Test
-    void switchingTheFileOffLetsWritesContinue() throws IOException {
+    void disablingTheAofLetsWritesContinue() throws IOException {
         var server = new Server("");
         var writer = server.connect();
         server.takeAllRoom();
@@ -259,7 +259,7 @@ class DiskReserveTest {
 
     /// Otherwise the replies to reads would wait for a write that the replica cannot store.
     @Test
-    void aStrictMasterRefusesWritesWhileItsReplicaHasNoRoom() throws IOException {
+    void strictMasterRefusesWritesWhileItsReplicasDiskIsFull() throws IOException {
         var master = new Server("--appendfsync always");
         var replica = master.replica("--appendfsync always");
         assertEquals("+OK", master.client.ask("CONFIG SET replication-mode strict"));
@@ -273,7 +273,7 @@ class DiskReserveTest {
 
     @Test
     @Rotates
-    void aMasterAsksForAHandOverIfAReplicaHasRoom() throws IOException {
+    void masterRequestsAFailoverIfAReplicaHasDiskSpace() throws IOException {
         var master = new Server("");
         master.replica("");
         var isAsked = new AtomicBoolean();

@@ -161,7 +161,7 @@ class DumpCommandsTest {
 
     /// In descending order, many of them would take quadratic time.
     @Test
-    void producersMustBeInOrder() {
+    void payloadWithUnsortedStreamProducersIsRefused() {
         var head = "1a" + "00".repeat(10) + "40644064" + "02";
         var tail = "0000" + "0d00" + "00".repeat(8);
         var first = "0161" + "01" + "0169" + "0100";

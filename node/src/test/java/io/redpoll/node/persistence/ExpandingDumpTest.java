@@ -154,7 +154,7 @@ class ExpandingDumpTest {
     }
 
     @Test
-    void streamEntryNeedsEnoughHeapToBeReplayedAsXadd() {
+    void streamEntryIsRefusedIfItsReplayWouldNotFitInTheHeap() {
         var others = HeapBudget.COMMANDS.openAccount();
         others.charge(others.bytesMax() - ENTRIES);
         try (var node = new ModelNode()) {

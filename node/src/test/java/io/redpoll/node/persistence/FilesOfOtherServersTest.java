@@ -127,7 +127,7 @@ class FilesOfOtherServersTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void anInstalledRedisLoadsVersion10() throws IOException {
+    void realRedisLoadsOurRdbVersion10() throws IOException {
         install("redis-8.6");
         try (var node = start("--rdb-version", "10");
                 var client = new RespClient(node.port())) {

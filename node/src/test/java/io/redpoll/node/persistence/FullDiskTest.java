@@ -50,7 +50,7 @@ class FullDiskTest {
     @ParameterizedTest
     @ValueSource(strings = {"always", "everysec"})
     @Rotates
-    void aLogThatCannotGrowStopsWritesAndLosesNothingAcknowledged(String fsync, @TempDir Path logs) throws IOException {
+    void fullDiskStopsWritesAndLosesNoAcknowledgedWrite(String fsync, @TempDir Path logs) throws IOException {
         var log = logs.resolve("log");
         Files.write(directory.resolve("other"), new byte[2 << 20]);
         AcknowledgedWrites writes;

@@ -59,7 +59,7 @@ class LargeValueTest {
     }
 
     @Test
-    void aValueThatIsLargerThanTheHeapHasADigest() throws Exception {
+    void digestWorksOnAValueLargerThanTheHeap() throws Exception {
         try (var node = start("node");
                 var client = new RespClient(node.port)) {
             client.ask("SETRANGE large " + 2 * BYTES + " a");

@@ -104,7 +104,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void readsAddLittleToTheRecordOfAScript() throws IOException {
+    void readsAddLittleToAScriptsJournalRecord() throws IOException {
         var loop = "EVAL \"local k = string.rep('k', 1e5) for i = 1, 100 do redis.call('%s) end\" 0";
         client.ask(loop.formatted("PFADD', k .. i, 1"));
         long before = client.infoNumber("master_repl_offset");
@@ -167,7 +167,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void subscribersThatAreClosedForAMessageFreeItAtOnce() throws IOException {
+    void subscribersClosedByAMessageFreeItAtOnce() throws IOException {
         for (int i = 0; i < 600; i++) {
             connect().ask("PSUBSCRIBE new*");
         }
@@ -179,7 +179,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void messagesThatWaitForAReplicaAreCollected() throws IOException {
+    void messagesAwaitingAReplicaAckDoNotExhaustMemory() throws IOException {
         client.ask("CLIENT STRICT off");
         for (int i = 0; i < 400; i++) {
             connect().ask("SUBSCRIBE channel");
@@ -205,7 +205,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void refusedWaitOfANewConsumerDoesNotCopyItsStream() throws IOException {
+    void refusedBlockingReadOfANewConsumerDoesNotCopyTheStream() throws IOException {
         var key = "k".repeat(100_000);
         client.ask("EVAL \"for i = 1, 20000 do redis.call('XADD', 's', i, 'f', 'v') end\" 0");
         client.ask("XGROUP CREATE s g $");
@@ -229,7 +229,7 @@ class LimitedProcessTest {
                 "for i = 1, 400 do t[i] = s end redis.call('EXISTS', unpack(t))",
                 "redis.call('SADD', 'k', s) for i = 1, 3 do t[i] = redis.call('SRANDMEMBER', 'k', -30) end"
             })
-    void scriptThatNeedsTooMuchGetsAnError(String script) throws IOException {
+    void scriptThatNeedsTooMuchMemoryGetsAnError(String script) throws IOException {
         var reply = client.ask("EVAL \"local t, s = {}, string.rep('x', 1e6) " + script + "\" 0");
 
         assertTrue(reply.matches("-(OOM|ERR not enough memory).*"), reply);
@@ -265,7 +265,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void coroutineDoesNotKeepTheFunctionsOfEndedCalls() throws IOException {
+    void coroutineDoesNotRetainFunctionsOfFinishedCalls() throws IOException {
         var script = "local function f() local s = string.rep('x', 1e6); (function() return #s end)() end"
                 + " local t = {} for i = 1, 80 do"
                 + " t[i] = coroutine.wrap(function() f() local a, b, c, d = 1, 1, 1, 1 coroutine.yield() end) t[i]()"
@@ -346,7 +346,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void restoreChargesASharedFieldNameForEachStreamEntry() throws IOException {
+    void restoreCountsASharedFieldNameOncePerStreamEntry() throws IOException {
         var nameOf4Mib = "f000004000" + "78".repeat(4 << 20) + "02808085";
         var chunk = new StringBuilder("3f0100010101" + nameOf4Mib + "0001");
         for (int ms = 1; ms <= 63; ms++) {
@@ -359,7 +359,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void endedHostCallsDoNotKeepTheirCoroutines() throws IOException {
+    void finishedJavaCallsDoNotRetainTheirCoroutines() throws IOException {
         var script = "local function g() local s = string.rep('x', 1e6) coroutine.yield() end"
                 + " local function f(n) if n > 0 then pcall(f, n - 1) else coroutine.wrap(g)() end end"
                 + " for n = 100, 1, -1 do f(n) end return 1";
@@ -380,7 +380,7 @@ class LimitedProcessTest {
 
     /// Each key has one byte when it is sent first, and is sent again because it has grown meanwhile.
     @Test
-    void valuesForAServerThatDoesNotReadAreLimited() throws IOException {
+    void migrateBuffersLittleForATargetThatDoesNotRead() throws IOException {
         client.ask("CONFIG SET rdbcompression no");
         try (var target = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
             client.ask("MSET a 1 b 1 c 1 d 1 e 1");
@@ -418,7 +418,7 @@ class LimitedProcessTest {
     }
 
     @Test
-    void unusedCapacityOfATransactionBufferIsCharged() throws IOException {
+    void unusedTransactionBufferCapacityCountsAsMemory() throws IOException {
         var queueing = connect();
         var id = queueing.ask("CLIENT ID").substring(1);
         queueing.ask("MULTI");

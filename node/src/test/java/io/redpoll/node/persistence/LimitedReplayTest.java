@@ -56,7 +56,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void restartsAfterManyCommandsWithManyArguments() throws IOException {
+    void nodeRestartsAfterManyCommandsWithManyArguments() throws IOException {
         try (var master = startMaster();
                 var client = new RespClient(master.port)) {
             for (int i = 0; i < 14; i++) {
@@ -110,7 +110,7 @@ class LimitedReplayTest {
 
     /// The first process has no limit, so that the test need not wait for its defragmentation.
     @Test
-    void replayDefragments() throws IOException {
+    void replayDefragmentsUnderAMemoryLimit() throws IOException {
         try (var master = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");
                 var client = new RespClient(master.port)) {
             for (int bytes = 2_000; bytes < 14_000; bytes += bytes / 4) {
@@ -187,7 +187,7 @@ class LimitedReplayTest {
 
     /// Nearly empty spans count towards the point at which a load swaps, although most of their pages are not resident.
     @Test
-    void replayDefragmentsInsteadOfSwappingItsGaps() throws IOException {
+    void replayDefragmentsInsteadOfSwappingFragmentedMemory() throws IOException {
         var nearlyEmptySpans = IntStream.iterate(4_500, bytes -> bytes < 128_000, bytes -> bytes + bytes / 12)
                 .mapToObj(bytes -> "SETRANGE " + bytes + " " + bytes + " x");
         var gaps = IntStream.iterate(500, bytes -> bytes < 4_000, bytes -> bytes + bytes / 6)
@@ -269,7 +269,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void startFailsWithAMessageIfAReplyInAScriptDoesNotFit() throws IOException {
+    void startReportsAScriptReplyThatDoesNotFitInMemory() throws IOException {
         writeFile(Stream.of("SADD s " + "x".repeat(1_000_000), "EVAL redis.pcall('SRANDMEMBER','s',-500) 0"));
 
         var error = assertThrows(IOException.class, () -> startMaster().close());
@@ -347,7 +347,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void libraryIsLoadedBeforeTheTextsOfLaterOnesAreRead() throws IOException {
+    void librariesAreReadAndLoadedOneAtATime() throws IOException {
         try (var master = new NodeProcess(directory);
                 var client = new RespClient(master.port)) {
             assertEquals("$first", client.ask(loadCommand("first", needing(28))));
@@ -362,7 +362,7 @@ class LimitedReplayTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"no", "yes"})
-    void libraryThatDoesNotFitKeepsItsText(String appendonly) throws IOException {
+    void libraryThatDoesNotFitInMemoryKeepsItsSource(String appendonly) throws IOException {
         try (var master = new NodeProcess(directory, "--appendonly", appendonly, "--appendfsync", "always");
                 var client = new RespClient(master.port)) {
             assertEquals("$large", client.ask(loadCommand("large", needing(45))));
@@ -471,7 +471,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void loadLeavesMemoryForTheSpareRoomOfStrings() throws IOException {
+    void loadReservesMemoryForSpareStringCapacity() throws IOException {
         try (var master = new NodeProcess(directory, "--appendonly", "yes", "--appendfsync", "always");
                 var client = new RespClient(master.port)) {
             for (int offset : new int[] {1_000_000, 1_048_600, 1_500_000}) {
@@ -486,7 +486,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void replicaDoesNotCopyAValueForARecordOfItsOwn(@TempDir Path other) throws IOException {
+    void replicaDoesNotCopyAValueToJournalIt(@TempDir Path other) throws IOException {
         try (var master = new NodeProcess(directory);
                 var replica = NodeProcess.limitedTo(3 * LIMIT_MIB, other, "--replicaof", "127.0.0.1 " + master.port);
                 var writer = new RespClient(master.port);
@@ -505,7 +505,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void startFailsWithAMessageIfTheDataDoesNotFitAndCannotBeSwapped(@TempDir(factory = InMemory.class) Path tmpfs)
+    void startReportsDataThatFitsNeitherInMemoryNorInSwap(@TempDir(factory = InMemory.class) Path tmpfs)
             throws IOException {
         Files.writeString(tmpfs.resolve("appendonly.aof"), TOO_LARGE_WRITE);
 
@@ -525,7 +525,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void startsNoMoreEventLoopsThanTheMemoryLimitHolds() throws IOException {
+    void memoryLimitCapsTheNumberOfEventLoops() throws IOException {
         try (var master = NodeProcess.limitedTo(LIMIT_MIB, directory, "--io-threads", "64")) {
             assertTrue(master.log().contains("io-threads is 64, but the memory limit of the process allows only 4"));
         }
@@ -572,7 +572,7 @@ class LimitedReplayTest {
     }
 
     @Test
-    void flushslotNeedsRoomForItsRecord() throws IOException {
+    void flushslotNeedsMemoryForItsJournalRecord() throws IOException {
         try (var master =
                         NodeProcess.limitedTo(LIMIT_MIB, directory, "--appendonly", "yes", "--cluster-enabled", "yes");
                 var client = new RespClient(master.port)) {

@@ -56,7 +56,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesALongChannelNameThatManyPatternsMatch() throws IOException {
+    void nodeSurvivesALongChannelNameThatManyPatternsMatch() throws IOException {
         for (int i = 0; i < 24; i++) {
             var subscriber = connect();
             subscriber.send("PSUBSCRIBE" + repeat(500, n -> " " + "?".repeat(n) + "*"));
@@ -69,7 +69,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesLargeMessagesPublishedByOneScript() throws IOException {
+    void nodeSurvivesLargeMessagesPublishedByOneScript() throws IOException {
         for (int i = 1; i <= 24; i++) {
             connect().ask("SUBSCRIBE " + i);
         }
@@ -85,7 +85,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesManySubscribersThatDoNotRead() throws IOException {
+    void nodeSurvivesManySubscribersThatDoNotRead() throws IOException {
         int subscribers = 200;
         for (int i = 0; i < subscribers; i++) {
             connect().ask("SUBSCRIBE " + i);
@@ -99,7 +99,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesALargeEntryForManyBlockedClients() throws IOException {
+    void nodeSurvivesALargeEntryForManyBlockedClients() throws IOException {
         // This leaves the buffers their lowest limit, and puts the ceiling out of reach.
         assertEquals("+OK", attacker.ask("CONFIG SET maxmemory 1000000gb"));
         for (int i = 0; i < 200; i++) {
@@ -114,7 +114,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesLibrariesThatKeepLargeVariables() throws IOException {
+    void nodeSurvivesLibrariesThatKeepLargeVariables() throws IOException {
         for (int i = 0; i < 12; i++) {
             load(
                     i,
@@ -132,7 +132,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesManyLibrariesThatKeepSmallVariables() throws IOException {
+    void nodeSurvivesManyLibrariesThatKeepSmallVariables() throws IOException {
         for (int i = 0; i < 600; i++) {
             load(
                     i,
@@ -151,7 +151,7 @@ class MemoryAttacksTest {
                 "for i = 1, 99 do redis.register_function{function_name = 'f' .. i, callback = f, description = s} end",
                 "for i = 1, 99 do t[i] = s end redis.register_function{function_name = 'f', callback = f, flags = t}"
             })
-    void survivesALibraryThatRegistersALongTextManyTimes(String code) throws IOException {
+    void nodeSurvivesALibraryThatRegistersALongStringManyTimes(String code) throws IOException {
         var reply = load(0, "local f, t, s = function() end, {}, 'x' for i = 1, 24 do s = s .. s end " + code);
 
         assertTrue(reply.startsWith("-ERR Error registering functions"), reply);
@@ -159,7 +159,7 @@ class MemoryAttacksTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"error(s)", "return {err = s}", "return {ok = s}", "return {{big_number = s}}"})
-    void survivesScriptsThatEndWithALongText(String end) throws IOException {
+    void nodeSurvivesScriptsThatEndWithALongString(String end) throws IOException {
         var callers = new ArrayList<RespClient>();
         for (int i = 0; i < 4; i++) {
             callers.add(connect());
@@ -172,7 +172,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesTrackingOfLongKeys() throws IOException {
+    void nodeSurvivesTrackingOfLongKeys() throws IOException {
         attacker.ask("HELLO 3");
         attacker.ask("CLIENT TRACKING ON");
 
@@ -184,7 +184,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesTrackingOfManyKeys() throws IOException {
+    void nodeSurvivesTrackingOfManyKeys() throws IOException {
         attacker.ask("CLIENT TRACKING ON");
 
         for (int i = 0; i < 80; i++) {
@@ -196,7 +196,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesATransactionThatWritesFarMoreThanMaxmemory() throws IOException {
+    void nodeSurvivesATransactionThatWritesFarMoreThanMaxmemory() throws IOException {
         attacker.ask("MULTI");
         for (int i = 0; i < 12; i++) {
             attacker.ask("SETRANGE k" + i + " 90000000 x");
@@ -206,7 +206,7 @@ class MemoryAttacksTest {
     }
 
     @Test
-    void survivesAScriptThatWritesFarMoreThanMaxmemory() throws IOException {
+    void nodeSurvivesAScriptThatWritesFarMoreThanMaxmemory() throws IOException {
         assertRefusedInTime(attacker.ask("EVAL \"redis.call('SETRANGE', 'k', 9e6, 'x')"
                 + " for i = 0, 99 do redis.call('COPY', 'k', 'k' .. i) end\" 0"));
     }

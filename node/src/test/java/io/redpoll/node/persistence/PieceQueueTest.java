@@ -42,7 +42,7 @@ class PieceQueueTest {
                     piece.release();
                 }
                 assertEquals((long) count * PIECE_BYTES, queue.totalBytes());
-                assertFalse(Files.exists(TemporaryFile.pathIn(directory, "", "rdb")));
+                assertFalse(Files.exists(TemporaryFile.tempPathIn(directory, "", "rdb")));
             }
         }
     }
@@ -60,14 +60,14 @@ class PieceQueueTest {
     }
 
     @Test
-    void failureOfTheFileFailsTheSnapshotButNotTheWrite() {
+    void spillFileErrorFailsTheSnapshotButNotTheWrite() {
         var keyspace = new Keyspace(new KeyspaceConfig(), new Slab(1L << 30), () -> 1);
         try (var encoder = new RespSnapshotEncoder(directory.resolve("missing"), full)) {
             set(keyspace, "x".repeat(5_000_000));
             var snapshot = keyspace.beginSnapshot(encoder, () -> {});
             set(keyspace, "new");
             var writer = new SnapshotFileWriter(snapshot, encoder, piece -> {}, false, bytes -> {});
-            assertThrows(IOException.class, () -> writer.run());
+            assertThrows(IOException.class, () -> writer.writeFile());
         } finally {
             keyspace.close();
         }

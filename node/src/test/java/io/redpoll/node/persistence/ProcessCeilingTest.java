@@ -104,7 +104,7 @@ class ProcessCeilingTest {
     }
 
     @Test
-    void clientsWhoseSocketsFillTheContainerAreReset() throws IOException {
+    void clientsAreResetIfSocketBuffersFillTheContainerMemory() throws IOException {
         try (var node = startWithCgroupV2();
                 var client = new RespClient(node.port)) {
             client.ask("SETRANGE large 500000 x");
@@ -151,7 +151,7 @@ class ProcessCeilingTest {
     }
 
     @Test
-    void metricsAreRefusedWhileSocketsFillTheContainer() throws IOException {
+    void metricsAreRefusedWhileSocketBuffersFillTheContainerMemory() throws IOException {
         int port = Ports.take();
         try (var _ = startWithCgroupV2("--metrics-port", "" + port)) {
             assertEquals(200, httpStatus(port, "/metrics"));
@@ -165,7 +165,7 @@ class ProcessCeilingTest {
 
     /// Each client may keep a whole send buffer of the kernel, even after it was disconnected.
     @Test
-    void containerLimitsTheClientsOfTheUnixSocket() throws IOException {
+    void containerMemoryLimitCapsUnixSocketClients() throws IOException {
         var address = UnixDomainSocketAddress.of(directory.resolve("s"));
         var clients = new ArrayList<SocketChannel>();
         var options = List.of("--unixsocket", address.getPath().toString());
@@ -187,7 +187,7 @@ class ProcessCeilingTest {
     /// The kernel keeps a closed socket until its client has read the replies, and charges the container for it.
     @Test
     @EnabledOnOs(OS.LINUX)
-    void containerLimitsClosedSocketsWithUnreadReplies() throws IOException {
+    void containerMemoryLimitCapsClosedSocketsWithUnreadReplies() throws IOException {
         var clients = new ArrayList<Socket>();
         try (var node = start("-Dredpoll.memory-limit=" + (256 << 20));
                 var client = new RespClient(node.port)) {

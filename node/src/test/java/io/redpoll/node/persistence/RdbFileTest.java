@@ -207,7 +207,7 @@ class RdbFileTest {
     }
 
     @Test
-    void whileSavingFailsWritesAreRefusedAndSoIsShutdown() throws IOException {
+    void writesAndShutdownAreRefusedWhileSavingFails() throws IOException {
         try (var node = node("--dbfilename", "data.rdb", "--save", "3600 1000000");
                 var peer = new RespClient(node.port())) {
             var inTheWay = Files.createDirectories(directory.resolve("data.rdb").resolve("in-the-way"));
@@ -235,7 +235,7 @@ class RdbFileTest {
     }
 
     @Test
-    void nextSnapshotCanBeginAsSoonAsInfoCountsTheLastOne() throws IOException {
+    void nextSnapshotCanStartOnceInfoReportsTheLastOne() throws IOException {
         try (var node = node("--appendonly", "yes");
                 var peer = new RespClient(node.port())) {
             for (int round = 1; round <= 30; round++) {
@@ -293,7 +293,7 @@ class RdbFileTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void anAppendOnlyFileOfRedisThatBeginsWithAnRdbIsLoaded() throws IOException {
+    void redisAofWithAnRdbPreambleIsLoaded() throws IOException {
         List<String> before;
         try (var redis = new RedisServer(directory, "--appendonly", "yes");
                 var peer = new RespClient(redis.port())) {
@@ -351,7 +351,7 @@ class RdbFileTest {
 
     @Test
     @Needs(REAL_SERVER)
-    void aRewriteWithoutAnAppendOnlyFileLeavesOneForALaterStart() throws IOException {
+    void rewriteWithAofDisabledWritesAnAofForALaterStart() throws IOException {
         try (var node = node("--appendfsync", "always");
                 var peer = new RespClient(node.port())) {
             AllKinds.fill(peer);

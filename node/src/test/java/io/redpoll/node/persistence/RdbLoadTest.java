@@ -130,7 +130,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void withoutChecksumsAFlippedBitIsAnErrorOrAnotherValue() {
+    void flippedBitWithoutAChecksumCausesAnErrorOrAChangedValue() {
         var random = new SplittableRandom(Seed.get());
         var whole = file();
         int errors = 0;
@@ -208,7 +208,7 @@ class RdbLoadTest {
     }
 
     @Test
-    void emptyCollectionsAreLeftOutWithOneLineInTheLog() throws IOException {
+    void emptyCollectionsAreSkippedAndLoggedOnce() throws IOException {
         LOG.setLevel(null);
         try (var log = new LogWatch()) {
             assertEquals(
@@ -292,10 +292,10 @@ class RdbLoadTest {
         var out = new ByteArrayOutputStream();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.ALLKEYS_LRU, true, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
-            var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
+            var cut = keyspace.beginSnapshot(rdb, () -> rdb.writeHeader("7.2.4", NOW_MS, null, "", List.of()));
             assertTrue(cut.saveRemainingRecords());
             rdb.writeTrailer();
-            var piece = Objects.requireNonNull(rdb.takePiece());
+            var piece = Objects.requireNonNull(rdb.takePendingBytes());
             long checksum = Crc64.update(0, piece.memoryAddress(), piece.readableBytes());
             out.writeBytes(ByteBufUtil.getBytes(piece));
             piece.release();
@@ -373,7 +373,7 @@ class RdbLoadTest {
         var out = new ByteArrayOutputStream();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
-            var cut = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", NOW_MS, null, "", List.of()));
+            var cut = keyspace.beginSnapshot(rdb, () -> rdb.writeHeader("7.2.4", NOW_MS, null, "", List.of()));
             access.beginCommand(0, Access.BEFORE_ANY_EXPIRY);
             keyspace.locks().lockAll();
             access.keys().delete(Slice.of("changed"));
@@ -407,7 +407,7 @@ class RdbLoadTest {
     }
 
     private static void take(RdbSnapshotEncoder rdb, ByteArrayOutputStream out) {
-        var piece = Objects.requireNonNull(rdb.takePiece());
+        var piece = Objects.requireNonNull(rdb.takePendingBytes());
         assertTrue(piece.readableBytes() < 18 << 20, piece.readableBytes() + " bytes in one piece");
         out.writeBytes(ByteBufUtil.getBytes(piece));
         piece.release();

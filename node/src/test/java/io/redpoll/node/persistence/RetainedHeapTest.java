@@ -74,7 +74,7 @@ class RetainedHeapTest {
     }
 
     @Test
-    void retainedHeapIsCharged(@TempDir Path directory) throws Exception {
+    void retainedHeapCountsTowardsMemoryUsage(@TempDir Path directory) throws Exception {
         var log = directory.resolve("node.log");
         var command = new ArrayList<>(NodeProcess.launchCommand());
         command.add(1, "-XX:MarkSweepDeadRatio=0"); // otherwise a collection leaves some garbage in place

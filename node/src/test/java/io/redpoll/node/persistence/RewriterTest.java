@@ -119,9 +119,9 @@ class RewriterTest {
 
     /// A former master undoes writes that its successor never received.
     @Test
-    void fileIsStillWrittenIfARollbackCannotSaveItsEnd() throws Exception {
+    void aofIsStillWrittenIfARollbackCannotSaveTheTail() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             long cut = write();
             write();
             disk.failFiles("cut-");
@@ -132,11 +132,11 @@ class RewriterTest {
     }
 
     @Test
-    void failedReplayOfARollbackLeavesAnEmptyReplicaThatKeepsItsFiles() throws Exception {
+    void failedRollbackReplayEmptiesTheReplicaButKeepsItsFiles() throws Exception {
         long cut;
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {
+            recovery.recoverAtStartup((_, _) -> {
                 throw new IllegalStateException("clients hold the heap");
             });
             cut = write();
@@ -147,26 +147,28 @@ class RewriterTest {
             assertEquals(List.of(), fatalErrors);
             assertTrue(recovery.missingWrites().hasAny());
             assertThrows(IOException.class, recovery.missingWrites()::beforeBecomingMaster);
-            assertTrue(recovery.appendOnlyFile().isAppendOnly(), "the next full resynchronization writes a file");
+            assertTrue(recovery.appendOnlyFile().isEnabled(), "the next full resynchronization writes a file");
             assertTrue(new ShutdownRewrite(recovery, rewriter).awaitCompleteFile(false));
         }
         try (var restarted = recovery()) {
             assertEquals(
-                    cut, Objects.requireNonNull(restarted.start((_, _) -> {})).endPosition());
+                    cut,
+                    Objects.requireNonNull(restarted.recoverAtStartup((_, _) -> {}))
+                            .endPosition());
         }
     }
 
     @Test
-    void fileThatIsSwitchedOffDuringAReloadStaysOff() throws Exception {
+    void aofDisabledDuringAReloadStaysDisabled() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             write();
             beforeNewKeyspace = () -> assertDoesNotThrow(() -> recovery.appendOnlyFile()
                     .configure(JournalConfigs.in("/data").build()));
 
             reload(recovery, new SnapshotStarter(keyspace, journal.file()));
 
-            assertFalse(recovery.appendOnlyFile().isAppendOnly());
+            assertFalse(recovery.appendOnlyFile().isEnabled());
         }
     }
 
@@ -176,17 +178,17 @@ class RewriterTest {
         try (var recovery = recovery()) {
             assertThrows(IOException.class, () -> reload(recovery, new SnapshotStarter(keyspace, journal.file())));
 
-            assertFalse(recovery.appendOnlyFile().isAppendOnly());
+            assertFalse(recovery.appendOnlyFile().isEnabled());
         }
     }
 
     @Test
     void promotionWaitsForAReload() throws Exception {
         var snapshots = new SnapshotStarter(keyspace, journal.file());
-        var promotion =
-                Thread.ofPlatform().unstarted(() -> snapshots.runExclusively(() -> journal.beginEpoch(2, "sentinel")));
+        var promotion = Thread.ofPlatform()
+                .unstarted(() -> snapshots.runJournalChange(() -> journal.beginEpoch(2, "sentinel")));
         try (var recovery = recovery()) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             write();
             beforeNewKeyspace = () -> {
                 promotion.start();
@@ -204,7 +206,7 @@ class RewriterTest {
     @Test
     void incompleteFileIsNotRolledBack() throws Exception {
         try (var recovery = recovery()) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             journal.resetTo(1024, journal.epochs());
 
             assertFalse(recovery.reloader().rollBackTo(512));
@@ -215,7 +217,7 @@ class RewriterTest {
     void afterThreeFailuresTheNextAttemptWaits() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             disk.failFiles("base");
             for (int failures = 1; failures <= 3; failures++) {
                 attempt(rewriter, recovery);
@@ -244,7 +246,7 @@ class RewriterTest {
     void earlierFailuresDoNotDelayTheFirstRewriteOfANewFile() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             disk.failFiles("base");
             for (int failures = 1; failures <= 3; failures++) {
                 attempt(rewriter, recovery);
@@ -255,15 +257,15 @@ class RewriterTest {
             recovery.appendOnlyFile().configure(config());
             rewriter.requestIfDue();
 
-            Await.until("the file is valid", recovery.appendOnlyFile()::isFileComplete);
+            Await.until("the file is valid", recovery.appendOnlyFile()::fileContainsAllData);
         }
     }
 
     @Test
-    void theProcessDoesNotEndWithoutTheFirstRewriteAfterAReplacement() throws Exception {
+    void shutdownAfterAJournalResetNeedsACompletedRewrite() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             write();
             journal.resetTo(1_000, EpochTable.EMPTY);
             var shutdown = new ShutdownRewrite(recovery, rewriter);
@@ -272,16 +274,16 @@ class RewriterTest {
             assertTrue(shutdown.awaitCompleteFile(true), "forced");
             disk.failFiles("");
             assertTrue(shutdown.awaitCompleteFile(false));
-            assertTrue(recovery.appendOnlyFile().isFileComplete());
+            assertTrue(recovery.appendOnlyFile().fileContainsAllData());
             Await.until("the position is durable", () -> journal.file().durable() == 1_000);
         }
     }
 
     @Test
-    void aNewRewriteFollowsIfOneIsInProgress() throws Exception {
+    void requestedRewriteRunsAfterTheOneInProgress() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             synchronized (disk) { // the first rewrite cannot end meanwhile
                 rewriter.requestRewrite();
                 Await.until("the first rewrite has begun", () -> !rewriter.isRequested());
@@ -294,10 +296,10 @@ class RewriterTest {
     }
 
     @Test
-    void aNewRewriteIsRepeatedAfterAFailure() throws Exception {
+    void requestedRewriteIsRetriedAfterAFailure() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             disk.failFiles("base");
             rewriter.requestFreshRewrite();
             Await.until("it has failed", () -> rewriter.hasLastRewriteFailed() && !rewriter.isRunning());
@@ -313,7 +315,7 @@ class RewriterTest {
     void backoffAfterUnfinishedRewritesSurvivesARestart() throws Exception {
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             disk.failFiles("base");
             for (int files = 2; files <= 110; files++) {
                 elapsedNs += 60 * MINUTE_NS;
@@ -325,7 +327,7 @@ class RewriterTest {
 
         try (var recovery = recovery();
                 var rewriter = rewriter(recovery)) {
-            recovery.start((_, _) -> {});
+            recovery.recoverAtStartup((_, _) -> {});
             rewriter.requestFreshRewrite();
             assertTrue(rewriter.isRateLimited());
             assertEquals(0, rewriter.completedCount());

@@ -96,7 +96,7 @@ class SaverTest {
     }
 
     private void saveIfDue() {
-        saver.beginIfDue();
+        saver.startBackgroundSaveIfDue();
         Await.until("it has ended", () -> !saver.isRunning());
     }
 }

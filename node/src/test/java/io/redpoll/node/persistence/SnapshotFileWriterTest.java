@@ -49,7 +49,7 @@ class SnapshotFileWriterTest {
         var told = new ArrayList<Long>();
         try (var rdb = new RdbSnapshotEncoder(
                 keyspace, EvictionPolicy.NOEVICTION, false, RdbVersion.AUTO, Path.of("."), MemoryCeiling.PROCESS)) {
-            var snapshot = keyspace.beginSnapshot(rdb, () -> rdb.begin("7.2.4", 1, null, "", List.of()));
+            var snapshot = keyspace.beginSnapshot(rdb, () -> rdb.writeHeader("7.2.4", 1, null, "", List.of()));
             boolean[] overwrites = {true};
             SnapshotFileWriter.Pieces disk = piece -> {
                 if (overwrites[0]) {
@@ -58,7 +58,7 @@ class SnapshotFileWriterTest {
                     assertTrue(told.getLast() > KEYS * VALUE_BYTES / 2, "told: " + told);
                 }
             };
-            assertTrue(new SnapshotFileWriter(snapshot, rdb, disk, false, told::add).run());
+            assertTrue(new SnapshotFileWriter(snapshot, rdb, disk, false, told::add).writeFile());
         }
         assertEquals(0, told.getLast());
     }

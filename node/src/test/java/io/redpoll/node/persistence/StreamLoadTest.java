@@ -41,7 +41,7 @@ class StreamLoadTest {
     }
 
     @Test
-    void replayKeepsNoMoreProducerIdsThanTheDefaultLimitAllowed() throws IOException {
+    void replayCapsProducerIdsAtTheDefaultLimit() throws IOException {
         assertNoGrowthInRestart("yes", client -> {
             client.ask("CONFIG SET stream-idmp-maxsize 100");
             for (int i = 0; i < 400; i++) {
@@ -107,7 +107,7 @@ class StreamLoadTest {
     }
 
     @Test
-    void repeatedShortFieldNamesDoNotEndAChunkSharingALongName() throws IOException {
+    void shortFieldNamesDoNotSplitAChunkThatSharesALongName() throws IOException {
         assertNoGrowthInRestart("yes", client -> {
             for (int i = 0; i < 1_000; i++) {
                 var shortName = (i / 3 % 2 == 0 ? "x" : "y").repeat(14);

@@ -238,7 +238,7 @@ public final class TestNode implements AutoCloseable {
                     new UpgradeCommands(peerServer, new PeerRights(kind, users, dispatch::table))));
             families.addAll(member.createCommands(dispatch::table, master -> {}, null, otherKeys -> null));
             dispatch.commands(CommandTable.of(families.toArray(Family[]::new)));
-            member.start(recovery.start((_, _) -> {}));
+            member.start(recovery.recoverAtStartup((_, _) -> {}));
             timer.scheduleWithFixedDelay(member::tick, 100, 100, TimeUnit.MILLISECONDS);
             expirer.start();
             peerServer.offerServices(

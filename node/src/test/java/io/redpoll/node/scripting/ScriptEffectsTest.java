@@ -92,7 +92,7 @@ class ScriptEffectsTest {
     @Test
     @Rotates
     void restoreOfManySlowLibrariesTimesOut() throws Exception {
-        var dump = FunctionPayload.write(IntStream.range(0, 5_000)
+        var dump = FunctionPayload.encode(IntStream.range(0, 5_000)
                 .mapToObj(
                         "#!lua name=l%d\nfor i = 1, 1e7 do end redis.register_function('f%<d', function() end)"
                                 ::formatted)

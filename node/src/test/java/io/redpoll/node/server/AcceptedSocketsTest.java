@@ -17,7 +17,7 @@ class AcceptedSocketsTest {
 
     @Test
     void socketsForABusyLoopAreBounded() {
-        var queued = HeapBudget.CLIENTS.openAccount(AcceptedSockets.QUEUED_SOCKET_BYTES);
+        var queued = HeapBudget.CLIENTS.openAccount(AcceptedSockets.QUEUED_SOCKET_HEAP_BYTES);
         var sockets = new AcceptedSockets(10_000, queued, refusals::incrementAndGet);
         var acceptor = new EmbeddedChannel(sockets);
         var excess = new EmbeddedChannel();

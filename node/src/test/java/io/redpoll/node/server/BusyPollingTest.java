@@ -39,7 +39,7 @@ class BusyPollingTest {
     }
 
     @Test
-    void aLightLoadCostsAlmostNothingAndPollingResumesAfterIt() throws Exception {
+    void pollingStopsUnderLightLoadAndResumesAfterIt() throws Exception {
         assertEquals(REQUESTS, sleeps(100));
         assertTrue(polledUs < REQUESTS / 5, polledUs + " µs");
         assertTrue(sleeps(10) < REQUESTS / 20);

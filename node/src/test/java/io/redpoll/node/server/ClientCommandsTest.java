@@ -308,7 +308,7 @@ class ClientCommandsTest {
     }
 
     @Test
-    void newerOptionsAcceptOnlyOnOrOff() {
+    void noTouchAndStrictAcceptOnlyOnOrOff() {
         transcriptOfOurs("""
             > CLIENT NO-TOUCH on
             < +OK

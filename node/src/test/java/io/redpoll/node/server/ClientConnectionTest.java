@@ -255,7 +255,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void halfClosedClientIsClosedIfItsRequestIsHeldBack() {
+    void halfClosedClientIsClosedIfItsRequestIsPostponed() {
         var channel = connectAndHoldBack(() -> {});
         channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
         channel.runPendingTasks();
@@ -285,7 +285,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void halfClosedClientStaysWhileItReads() {
+    void halfClosedClientStaysConnectedWhileItReads() {
         var channel = connect(ServerLimits.DEFAULT);
         var connection = channel.pipeline().get(ClientConnection.class);
         channel.writeInbound(request());
@@ -328,7 +328,7 @@ class ClientConnectionTest {
     }
 
     @Test
-    void closeAfterCommandSendsItsReplyAndRunsNoMore() {
+    void closeAfterCommandSendsTheReplyAndDropsLaterRequests() {
         var channel = connect(new Limits(1));
         channel.pipeline().fireChannelRead(request());
         var session = ran.getFirst();
@@ -393,7 +393,7 @@ class ClientConnectionTest {
 
     /// A skipped reply leaves a large buffer with few bytes.
     @Test
-    void buffersThatWaitForTheEndOfATurnAreLimited() {
+    void buffersHeldUntilTheEndOfALoopIterationAreLimited() {
         var gate = new ReplyGate() {
             @Override
             public @Nullable Condition sendConditionFor(Session session) {

@@ -79,7 +79,7 @@ class ClientLimitsTest {
 
     @Test
     @Needs(TIME)
-    void libraryInAFileMayTakeLongerToLoadThanOneOfAClient(@TempDir Path directory) throws IOException {
+    void persistedLibraryMayLoadLongerThanTheLimitForClients(@TempDir Path directory) throws IOException {
         var library = "#!lua name=slow\nfor i = 1, %d do end redis.register_function('f', function() return 1 end)";
         long rounds = 1_000_000;
         try (var node = TestServers.start();
@@ -200,7 +200,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void resetRestoresTheLimitsOfAClientWithoutLogin() throws IOException {
+    void resetRestoresTheLimitsForUnauthenticatedClients() throws IOException {
         try (var node = TestServers.start("--requirepass", "secret");
                 var peer = new RespClient(node.port())) {
             assertEquals("+OK", peer.ask("AUTH secret"));
@@ -255,7 +255,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void clientThatDoesNotReadBeforeItsLoginIsClosed() throws IOException {
+    void unauthenticatedClientThatDoesNotReadIsClosed() throws IOException {
         try (var node = TestServers.start("--requirepass", "secret");
                 var stranger = connectWithoutReading(node.port());
                 var other = new RespClient(node.port())) {
@@ -330,7 +330,7 @@ class ClientLimitsTest {
 
     @Test
     @Rotates
-    void clientThatDoesNotReadInvalidationsGetsASummary() throws IOException {
+    void unreadInvalidationsAreCoalesced() throws IOException {
         try (var node = TestServers.start();
                 var stalled = connectWithoutReading(node.port());
                 var other = new RespClient(node.port())) {
@@ -368,7 +368,7 @@ class ClientLimitsTest {
     }
 
     @Test
-    void thePortCanChange() throws IOException {
+    void portCanBeChangedAtRuntime() throws IOException {
         try (var node = TestServers.start();
                 var peer = new RespClient(node.port())) {
             int before = node.port();

@@ -144,7 +144,7 @@ class ClientPauseCommandsTest {
     }
 
     @Test
-    void aBlockedWriteBehindABlockedReadIsNotServedInAPause() throws Exception {
+    void writerBlockedBehindAReaderIsNotServedDuringAPause() throws Exception {
         try (var node = TestServers.start();
                 var pausing = new RespClient(node.port());
                 var reader = new RespClient(node.port());

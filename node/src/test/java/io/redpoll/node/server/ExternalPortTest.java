@@ -124,7 +124,7 @@ class ExternalPortTest {
     }
 
     @Test
-    void tlsClientsAreToldTlsPorts() throws IOException {
+    void tlsClientsGetTheAnnouncedTlsPorts() throws IOException {
         int port = Ports.take();
         int tlsPort = Ports.take();
         try (var server = new TlsServer(

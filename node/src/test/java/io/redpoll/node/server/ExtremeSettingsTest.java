@@ -34,7 +34,7 @@ class ExtremeSettingsTest {
     }
 
     @Test
-    void optionalAddressLeavesThePortToARequiredOne() throws IOException {
+    void optionalBindAddressDoesNotConflictWithARequiredOne() throws IOException {
         try (var node = TestServers.start();
                 var client = new RespClient(node.port())) {
             assertEquals("+OK", client.ask("CONFIG SET bind \"-127.0.0.1 0.0.0.0\""));
@@ -90,8 +90,7 @@ class ExtremeSettingsTest {
     }
 
     @Test
-    void rewriteIsRefusedUntilTheAppendOnlyFileHasMovedToTheNewDir(@TempDir Path directory, @TempDir Path other)
-            throws Exception {
+    void configRewriteIsRefusedUntilTheAofIsInTheNewDir(@TempDir Path directory, @TempDir Path other) throws Exception {
         var text = "enable-protected-configs yes\nappendonly yes";
         try (var node = TestServers.start(Files.writeString(directory.resolve("redis.conf"), text));
                 var client = new RespClient(node.port())) {

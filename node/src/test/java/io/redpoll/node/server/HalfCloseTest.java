@@ -99,7 +99,7 @@ class HalfCloseTest {
 
     /// The node does not read the rest of the pipeline while the client is blocked.
     @Test
-    void blockedClientWithUnreadRequestsTakesNoElement() throws IOException {
+    void blockedClientWithUnreadRequestsPopsNoElement() throws IOException {
         try (var node = TestServers.start();
                 var other = new RespClient(node.port())) {
             try (var socket = new Socket(InetAddress.getLoopbackAddress(), node.port())) {

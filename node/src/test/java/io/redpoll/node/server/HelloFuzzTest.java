@@ -54,7 +54,7 @@ class HelloFuzzTest {
     Path directory;
 
     @Test
-    void onlyThePasswordLetsAClientIn() throws IOException {
+    void helloAuthenticatesOnlyWithTheCorrectPassword() throws IOException {
         long seed = Seed.get();
         var random = new Random(seed);
         int calls = 0;

@@ -22,7 +22,7 @@ class ManyArgumentsTest {
     private static final int LOOPS = 10;
 
     @Test
-    void heldBackRequestsAreChargedWhenTheyAreParsedAgain(@TempDir Path directory) throws IOException {
+    void postponedRequestsCountAsMemoryWhenTheyAreParsedAgain(@TempDir Path directory) throws IOException {
         var request = ("*270001\r\n$3\r\nDEL\r\n" + "$0\r\n\r\n".repeat(270_000)).getBytes(US_ASCII);
         var clients = new ArrayList<RespClient>();
         try (var node = NodeProcess.limitedTo(256, directory, "--io-threads", Integer.toString(LOOPS));

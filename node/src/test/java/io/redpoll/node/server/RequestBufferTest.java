@@ -14,7 +14,7 @@ class RequestBufferTest {
         var input = new RequestBuffer();
         input.add(ByteBufAllocator.DEFAULT.directBuffer().writeZero(bytes));
         input.compact(ByteBufAllocator.DEFAULT);
-        long end = Objects.requireNonNull(input.get()).memoryAddress() + bytes;
+        long end = Objects.requireNonNull(input.unprocessedInput()).memoryAddress() + bytes;
 
         assertNull(input.retainSliceIfLarge(end - bytes / 8, end));
         var large = input.retainSliceIfLarge(end - bytes, end);

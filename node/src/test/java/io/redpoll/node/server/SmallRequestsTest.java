@@ -39,7 +39,7 @@ class SmallRequestsTest {
     @Test
     void restoredLibraryHasTheSameSizeLimitAsALoadedOne() throws IOException {
         var text = "#!lua name=long\nredis.register_function('f', function() end) --" + "x".repeat(2 * MEGABYTE);
-        var payload = FunctionPayload.write(List.of(text.getBytes(StandardCharsets.US_ASCII)));
+        var payload = FunctionPayload.encode(List.of(text.getBytes(StandardCharsets.US_ASCII)));
         try (var peer = new RespClient(NODE.port())) {
             peer.sendRaw(("*3\r\n$8\r\nFUNCTION\r\n$7\r\nRESTORE\r\n$" + payload.length + "\r\n")
                     .getBytes(StandardCharsets.US_ASCII));
@@ -84,7 +84,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void invalidationsOfManyLongKeysBecomeOneSummary() throws IOException {
+    void invalidationsOfManyLongKeysBecomeOneInvalidateAll() throws IOException {
         try (var tracker = new RespClient(NODE.port());
                 var peer = new RespClient(NODE.port())) {
             tracker.ask("HELLO 3");
@@ -99,7 +99,7 @@ class SmallRequestsTest {
     }
 
     @Test
-    void invalidationsOfManyOwnChangesBecomeOneSummary() throws IOException {
+    void invalidationsOfManyOwnWritesBecomeOneInvalidateAll() throws IOException {
         try (var peer = new RespClient(NODE.port())) {
             peer.ask("HELLO 3");
             assertEquals("+OK", peer.ask("CLIENT TRACKING ON"));

@@ -70,7 +70,7 @@ class TemporaryHeapTest {
 
     @Test
     @Rotates
-    void noCommandCopiesLongTextsWithoutCharge() throws IOException {
+    void noCommandCopiesLongStringsOutsideTheHeapBudget() throws IOException {
         var otherThreads = Arrays.stream(threads.getAllThreadIds()).boxed().collect(Collectors.toSet());
         var budget = HeapBudget.COMMANDS.openAccount();
         try (var node = TestServers.start();
@@ -97,7 +97,7 @@ class TemporaryHeapTest {
     }
 
     @Test
-    void namesOfChangedKeysAreDroppedIfTheyCannotBeCharged() throws IOException {
+    void namesOfChangedKeysAreDroppedIfTheyExceedTheHeapBudget() throws IOException {
         var write = "MSET a@ 1 b@ 1 c@ 1".replace("@", "k".repeat(50_000));
         var budget = HeapBudget.COMMANDS.openAccount();
         try (var node = TestServers.start();

@@ -106,7 +106,7 @@ class TlsHandshakesTest {
     }
 
     @Test
-    void ticketsAndAShortFirstReplyAreSentInOnePiece() throws Exception {
+    void sessionTicketsAndAShortFirstReplyAreSentTogether() throws Exception {
         configure();
         var server = channels.getFirst();
         handshakes.startHandshake(server);
@@ -128,7 +128,7 @@ class TlsHandshakesTest {
     private List<EmbeddedChannel> connectMany() throws Exception {
         configure();
         var servers = Stream.generate(EmbeddedChannel::new)
-                .limit(TlsHandshakes.GROWING_SESSIONS_MAX + 10)
+                .limit(TlsHandshakes.SESSIONS_WHEN_EXHAUSTED_MAX + 10)
                 .toList();
         for (var server : servers) {
             handshakes.startHandshake(server);
@@ -176,7 +176,7 @@ class TlsHandshakesTest {
                 .writeByte(0)));
 
         assertEquals(
-                TlsHandshakes.GROWING_SESSIONS_MAX,
+                TlsHandshakes.SESSIONS_WHEN_EXHAUSTED_MAX,
                 servers.stream().filter(Channel::isOpen).count());
         servers.forEach(Channel::close);
     }
@@ -195,7 +195,7 @@ class TlsHandshakesTest {
     }
 
     @Test
-    void refusedHandshakeFreesItsEngineWithinTheRead() throws Exception {
+    void refusedHandshakeFreesItsSslEngineImmediately() throws Exception {
         configure();
         channels.forEach(handshakes::startHandshake);
         var channel = new EmbeddedChannel();
@@ -210,7 +210,7 @@ class TlsHandshakesTest {
 
     /// Requests for new keys are the only handshake messages that the JDK's client sends in a session.
     @Test
-    void sessionWithTooManyHandshakeBytesFreesItsEngineWithinTheRead() throws Exception {
+    void sessionWithTooManyHandshakeBytesFreesItsSslEngine() throws Exception {
         configure("--tls-ciphersuites", "TLS_AES_128_GCM_SHA256");
         var server = new EmbeddedChannel();
         handshakes.startHandshake(server);

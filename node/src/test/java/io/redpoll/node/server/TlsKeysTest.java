@@ -97,7 +97,7 @@ class TlsKeysTest {
     }
 
     @Test
-    void oneFileMayHoldAnUnorderedChainTheKeyAndOtherBlocks() throws Exception {
+    void onePemFileMayHoldTheChainAndKeyInAnyOrder() throws Exception {
         var intermediate = issue("intermediate", P_256, "authority");
         var all = "\uFEFF" + Files.readString(issue("leaf", P_256, "intermediate"))
                 + Files.readString(server.authority.certificate())
@@ -140,7 +140,7 @@ class TlsKeysTest {
     @ValueSource(strings = {"dump.rdb", "appendonlydir/appendonly.aof.1.incr.aof", "node.log"})
     @Needs(PROCESS)
     @Rotates
-    void fileIntoWhichAClientHasWrittenAKeyIsRefused(String file, @TempDir Path data) throws Exception {
+    void dataFileWithAClientInjectedTlsKeyIsRefused(String file, @TempDir Path data) throws Exception {
         var blocks = "\n" + Files.readString(issue("leaf", P_256, "authority"))
                 + Files.readString(directory.resolve("leaf.key"));
         try (var node = new NodeProcess(

@@ -74,7 +74,7 @@ class TlsTest {
     }
 
     @Test
-    void settingsChangeForNewClients() throws IOException {
+    void changedTlsSettingsApplyToNewClients() throws IOException {
         try (var server = new TlsServer(directory);
                 var operator = server.operator();
                 var earlier = server.connect(server.client(), "TLSv1.3")) {
@@ -293,7 +293,7 @@ class TlsTest {
     }
 
     @Test
-    void certificateCanNameTheUser() throws Exception {
+    void clientCertificateCanDetermineTheAclUser() throws Exception {
         try (var server = new TlsServer(directory, "--tls-auth-clients-user", "CN", "--requirepass", "x");
                 var admin = server.operator()) {
             admin.ask("AUTH x");

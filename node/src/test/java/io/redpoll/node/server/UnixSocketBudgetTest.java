@@ -39,7 +39,7 @@ class UnixSocketBudgetTest {
             EventLoops.createGroup(1, Thread.ofPlatform().factory());
     private final BlockingQueue<UnixChannel> accepted = new LinkedBlockingQueue<>();
     private final List<SocketChannel> clients = new ArrayList<>();
-    private final UnixSocketBudget budget = new UnixSocketBudget(UnixSocketBudget.CONNECTION_BYTES, Long.MAX_VALUE);
+    private final UnixSocketBudget budget = new UnixSocketBudget(UnixSocketBudget.BYTES_PER_CONNECTION, Long.MAX_VALUE);
 
     @TempDir
     private Path directory;
@@ -74,7 +74,7 @@ class UnixSocketBudgetTest {
 
         int bytes = Channels.newInputStream(clients.getFirst()).readAllBytes().length;
 
-        assertTrue(bytes > 0 && bytes < UnixSocketBudget.CONNECTION_BYTES, bytes + " bytes");
+        assertTrue(bytes > 0 && bytes < UnixSocketBudget.BYTES_PER_CONNECTION, bytes + " bytes");
         assertTrue(budget.tryAdmit(connect()));
     }
 

@@ -79,7 +79,7 @@ class UpgradeCommandsTest {
 
     @Test
     @Needs(TIME)
-    void limitsForClientsDoNotCutPeersOff() throws IOException {
+    void clientLimitsDoNotDisconnectPeers() throws IOException {
         try (var node = TestServers.start("--requirepass", "hush", "--busy-reply-threshold", "1");
                 var operator = new RespClient(node.port());
                 var script = new RespClient(node.port());
@@ -119,7 +119,7 @@ class UpgradeCommandsTest {
     }
 
     @Test
-    void silentClientsBeyondMaxclientsDoNotKeepPeersOut() throws IOException {
+    void idleClientsBeyondMaxclientsDoNotLockOutPeers() throws IOException {
         try (var node = TestServers.start("--maxclients", "1");
                 var only = new RespClient(node.port())) {
             assertEquals("+PONG", only.ask("PING"));

@@ -68,7 +68,7 @@ final class ProcessCommands implements Family {
     /// Sends no reply, because the connection ends with the process. ABORT always fails, because a sentinel stops at
     /// once.
     void shutdown(Call call) {
-        if (ShutdownOptions.of(call).abort()) {
+        if (ShutdownOptions.parse(call).isAbort()) {
             throw CommandException.NO_SHUTDOWN_IN_PROGRESS;
         }
         call.session().beginWait(() -> {});

@@ -112,8 +112,8 @@ public final class SentinelRespServer implements AutoCloseable {
         users = accounts.users();
         var limits = new ConfiguredLimits(directives, KeyspaceDirectives.createLiveConfig(directives), users);
         sessions = new Sessions(limits);
-        pubSubChannels = new Channels(limits::subscriberBytesMax, PATTERN_BYTES_MAX);
-        userChanges = accounts.changes(sessions, pubSubChannels, UserChanges.Cluster.NONE);
+        pubSubChannels = new Channels(limits::subscriberOutputBytesMax, PATTERN_BYTES_MAX);
+        userChanges = accounts.newUserChanges(sessions, pubSubChannels, UserChanges.Cluster.NONE);
         scripts = new ScriptQueue(config.directives().directory(), ScriptQueue.Timing.DEFAULT, events);
         hosts = new AnnouncedHosts(config.localSettings());
         openAccessWarning = new OpenAccessWarning(

@@ -177,7 +177,7 @@ final class PsyncReplica implements Replica {
         boolean needsStream = supportsPsync || !handshakeInfo.wantsOnlySnapshot();
         var written = psyncReplicas
                 .saver()
-                .write(contents, needsStream ? this::joinStream : () -> {}, this::onSnapshotProgress);
+                .writeForReplica(contents, needsStream ? this::joinStream : () -> {}, this::onSnapshotProgress);
         if (written == null) {
             disconnect("the data could not be written: the log says why");
             return false;

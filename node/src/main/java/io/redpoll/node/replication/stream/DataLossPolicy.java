@@ -101,7 +101,7 @@ public final class DataLossPolicy {
             return false;
         }
         try {
-            var file = saver.replaceCopy(BACKUP_FILE_PREFIX, isStopped);
+            var file = saver.saveReplacingLastCopy(BACKUP_FILE_PREFIX, isStopped);
             if (file == null) {
                 return true;
             }

@@ -75,12 +75,12 @@ public final class DataReplacement {
         if (!acquireSnapshotPermit(ROLLBACK_PERMIT_WAIT_MS, isCancelled)) {
             return false;
         }
-        snapshots.beginApplying();
+        snapshots.lockForJournalApply();
         try {
             return data.recovery().reloader().rollBackTo(position);
         } finally {
             observers.reportDataReplaced();
-            snapshots.endApplying();
+            snapshots.unlockAfterJournalApply();
             snapshots.releasePermit();
         }
     }
@@ -117,7 +117,7 @@ public final class DataReplacement {
         LOG.info("Not enough memory for old and new data: deleting the old data first. Clients get LOADING meanwhile");
         @Nullable Rewrite[] begun = {null};
         @Nullable Exception[] failure = {null};
-        data.recovery().reloader().loadAfterDeletion(() -> {
+        data.recovery().reloader().deleteAllAndLoad(() -> {
             Runnable replacementOfLibraries;
             try {
                 replacementOfLibraries = prepareLibraries(loading.load());
@@ -151,7 +151,7 @@ public final class DataReplacement {
 
     private @Nullable Rewrite swapData(Keyspace newKeyspace, Runnable resetJournal, Runnable replacementOfLibraries) {
         @Nullable Rewrite[] begun = {null};
-        snapshots.beginApplying();
+        snapshots.lockForJournalApply();
         try {
             data.keyspace().replaceContentFrom(newKeyspace, () -> {
                 data.keyspace().countChange();
@@ -162,7 +162,7 @@ public final class DataReplacement {
             });
             observers.reportDataReplaced();
         } finally {
-            snapshots.endApplying();
+            snapshots.unlockAfterJournalApply();
         }
         return begun[0];
     }
@@ -171,7 +171,7 @@ public final class DataReplacement {
         if (rewrite == null) {
             snapshots.releasePermit();
         } else {
-            rewriter.completeAfterReplacement(rewrite);
+            rewriter.completeRewriteAfterFullSync(rewrite);
         }
     }
 
@@ -186,6 +186,6 @@ public final class DataReplacement {
     private @Nullable Rewrite beginRewrite() {
         data.journal().startRecording();
         var writer = data.recovery().appendOnlyFile().writer();
-        return writer == null ? null : rewriter.beginAtReplacement(writer);
+        return writer == null ? null : rewriter.beginRewriteForFullSync(writer);
     }
 }

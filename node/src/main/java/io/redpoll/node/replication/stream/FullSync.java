@@ -74,7 +74,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
         hasPartialCommand = more;
         if (spillFile != null) {
             if (begins) {
-                spillFile.begin();
+                spillFile.selectDefaultDatabase();
             }
             spillFile.append(commands.asReadOnlyByteBuffer());
             return;

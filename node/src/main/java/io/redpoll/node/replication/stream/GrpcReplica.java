@@ -347,7 +347,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
 
         @Override
         public long oldestResumablePosition() {
-            return data.recovery().missingWrites().resumableFrom();
+            return data.recovery().missingWrites().earliestResumePosition();
         }
 
         @Override

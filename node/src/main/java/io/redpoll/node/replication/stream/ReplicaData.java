@@ -122,7 +122,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     /// if the heap was short: the commands that have not run may be too large for the next start.
     private void applyAndAppendToJournal(long offset) {
         var limit = data.keyspace().loadLimit();
-        snapshots.beginApplying();
+        snapshots.lockForJournalApply();
         limit.beginReplication();
         boolean mayKeep = MemoryCeiling.LIMIT_BYTES == 0;
         try {
@@ -135,7 +135,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
                     data.journal().appendFrames(offset, buffer.address(), buffer.size());
                 }
             } finally {
-                snapshots.endApplying();
+                snapshots.unlockAfterJournalApply();
             }
         }
         buffer.clear();

@@ -50,7 +50,7 @@ record SnapshotSender(LocalData data, SnapshotStarter snapshots, Feed feed, Grpc
         long start = feed.beginSnapshot();
         boolean isComplete = snapshot.saveRemainingRecords(() -> sendBufferedBytes(snapshot, encoder, BATCH_BYTES));
         sendBufferedBytes(snapshot, encoder, 1);
-        if (!isComplete || encoder.isOverrun() || feed.hasEnded()) {
+        if (!isComplete || encoder.hasBufferOverflowed() || feed.hasEnded()) {
             feed.disconnect("the snapshot was cancelled");
             return;
         }
@@ -67,7 +67,7 @@ record SnapshotSender(LocalData data, SnapshotStarter snapshots, Feed feed, Grpc
     /// replica.
     private void sendBufferedBytes(Snapshot snapshot, RespSnapshotEncoder encoder, int bytesMin) {
         while (awaitWritable(snapshot, encoder) && encoder.pendingBytes() >= bytesMin) {
-            var piece = encoder.takePiece();
+            var piece = encoder.takePendingBytes();
             if (piece == null) {
                 return;
             }
@@ -88,7 +88,7 @@ record SnapshotSender(LocalData data, SnapshotStarter snapshots, Feed feed, Grpc
     private boolean awaitWritable(Snapshot snapshot, RespSnapshotEncoder encoder) {
         long beganNs = data.monotonicClock().nowNs();
         while (!feed.hasEnded()) {
-            if (encoder.isOverrun()) {
+            if (encoder.hasBufferOverflowed()) {
                 feed.disconnect("the replica takes the snapshot too slowly");
             } else if (snapshot.isCancelled()) {
                 feed.disconnect("the snapshot was cancelled");
