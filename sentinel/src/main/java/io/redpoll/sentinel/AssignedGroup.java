@@ -33,18 +33,18 @@ import org.jspecify.annotations.Nullable;
 /// Stored in the file `sentinel.assigned` of the data directory: one address per line, this sentinel's first. If the
 /// file has no other address, the sentinel waits for `attach` and knows no masters.
 ///
-/// @param others the members of the group, and sentinels that join it at the same time; empty while this sentinel waits
-///     for `attach`
-record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
-    private static final String FILE = "sentinel.assigned";
+/// @param otherMembers the members of the group, and sentinels that join it at the same time; empty while this
+///     sentinel waits for `attach`
+record AssignedGroup(HostAndPort ownAddress, List<HostAndPort> otherMembers) {
+    private static final String FILE_NAME = "sentinel.assigned";
 
     AssignedGroup {
-        others = List.copyOf(others);
+        otherMembers = List.copyOf(otherMembers);
     }
 
     /// Reads the assigned group; null if none was assigned, so that the configuration determines the group.
-    static @Nullable AssignedGroup read(Path directory) throws IOException {
-        var file = directory.resolve(FILE);
+    static @Nullable AssignedGroup loadFrom(Path directory) throws IOException {
+        var file = directory.resolve(FILE_NAME);
         if (!Files.exists(file)) {
             return null;
         }
@@ -61,35 +61,35 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
         }
         var moved = new HostAndPort(host, config.announcePort() > 0 ? config.announcePort() : config.mainPort());
         // A sentinel that waits for `attach` gets no peers, because it would stop waiting.
-        var added = others.isEmpty() ? List.<HostAndPort>of() : config.peers();
+        var added = otherMembers.isEmpty() ? List.<HostAndPort>of() : config.peers();
         return new AssignedGroup(
                 moved,
-                Stream.concat(others.stream(), added.stream())
+                Stream.concat(otherMembers.stream(), added.stream())
                         .filter(member -> !member.equals(moved))
                         .distinct()
                         .toList());
     }
 
-    private void write(Path directory) throws IOException {
+    private void saveTo(Path directory) throws IOException {
         var lines = members().stream().map(member -> member + "\n").collect(Collectors.joining());
-        DurableFile.write(directory.resolve(FILE), lines.getBytes(StandardCharsets.UTF_8));
+        DurableFile.write(directory.resolve(FILE_NAME), lines.getBytes(StandardCharsets.UTF_8));
     }
 
     /// The members of the group, this sentinel first.
     List<HostAndPort> members() {
-        var all = new ArrayList<>(List.of(self));
-        all.addAll(others);
+        var all = new ArrayList<>(List.of(ownAddress));
+        all.addAll(otherMembers);
         return all;
     }
 
     /// Makes a stopped sentinel wait for a new group at its next start.
     static void clearAssignment(Path directory, HostAndPort self) throws IOException {
-        new AssignedGroup(self, List.of()).write(directory);
+        new AssignedGroup(self, List.of()).saveTo(directory);
     }
 
     /// Deletes the data of the former group if this sentinel waits for a new one.
     void deleteFormerGroupData(Path directory) throws IOException {
-        if (others.isEmpty()) {
+        if (otherMembers.isEmpty()) {
             new RaftDirectory(directory.resolve("raft")).delete();
         }
     }
@@ -97,16 +97,16 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
     /// Waits until `cluster-cli sentinels attach` assigns a group, if there is none yet.
     AssignedGroup awaitAssignment(Path directory, PeerServer server, Events events)
             throws IOException, InterruptedException {
-        if (!others.isEmpty()) {
+        if (!otherMembers.isEmpty()) {
             return this;
         }
         events.logNotice(
                 "waits for cluster-cli sentinels attach, which tells this sentinel the cluster that it belongs to."
-                        + " To begin another group instead, stop it and remove " + directory.resolve(FILE));
+                        + " To begin another group instead, stop it and remove " + directory.resolve(FILE_NAME));
         var assigned = new CompletableFuture<AssignedGroup>();
-        var waiting = new Waiting(self, others -> {
-            var group = new AssignedGroup(self, others);
-            group.write(directory);
+        var waiting = new Waiting(ownAddress, others -> {
+            var group = new AssignedGroup(ownAddress, others);
+            group.saveTo(directory);
             assigned.complete(group);
         });
         var services = server.offerServices(waiting);
@@ -122,24 +122,24 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
     /// Stores the assigned group.
     @FunctionalInterface
     private interface Assignment {
-        void assignTo(List<HostAndPort> others) throws IOException;
+        void saveAssignedMembers(List<HostAndPort> others) throws IOException;
     }
 
     private static final class Waiting extends AttachmentGrpc.AttachmentImplBase {
-        private final HostAndPort self;
-        private final Assignment assignment;
+        private final HostAndPort ownAddress;
+        private final Assignment assignmentStore;
         private final ReentrantLock saveLock = new ReentrantLock();
-        private List<HostAndPort> savedOthers = List.of();
+        private List<HostAndPort> savedOtherMembers = List.of();
 
-        Waiting(HostAndPort self, Assignment assignment) {
-            this.self = self;
-            this.assignment = assignment;
+        Waiting(HostAndPort ownAddress, Assignment assignmentStore) {
+            this.ownAddress = ownAddress;
+            this.assignmentStore = assignmentStore;
         }
 
         @Override
         public void release(ReleaseRequest request, StreamObserver<ReleaseReply> replies) {
             replies.onNext(ReleaseReply.newBuilder()
-                    .setSelf(new Peer("", self).toWire())
+                    .setSelf(new Peer("", ownAddress).toGroupPeer())
                     .build());
             replies.onCompleted();
         }
@@ -148,7 +148,7 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
         public void enter(EnterRequest request, StreamObserver<EnterReply> replies) {
             var others = request.getOthersList().stream()
                     .map(peer -> Peer.of(peer).address())
-                    .filter(member -> !member.equals(self))
+                    .filter(member -> !member.equals(ownAddress))
                     .toList();
             if (others.isEmpty()
                     || others.size() > StateLimits.SENTINELS_MAX
@@ -159,7 +159,7 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
                 return;
             }
             try {
-                if (!tryAssign(others)) {
+                if (!tryAssignMembers(others)) {
                     replies.onError(Status.UNAVAILABLE
                             .withDescription("this sentinel is not waiting to be attached")
                             .asRuntimeException());
@@ -175,14 +175,14 @@ record AssignedGroup(HostAndPort self, List<HostAndPort> others) {
         }
 
         /// Only the first request is saved, because the sentinel then goes on to use its directory.
-        private boolean tryAssign(List<HostAndPort> others) throws IOException {
+        private boolean tryAssignMembers(List<HostAndPort> others) throws IOException {
             saveLock.lock();
             try {
-                if (savedOthers.isEmpty()) {
-                    assignment.assignTo(others);
-                    savedOthers = others;
+                if (savedOtherMembers.isEmpty()) {
+                    assignmentStore.saveAssignedMembers(others);
+                    savedOtherMembers = others;
                 }
-                return savedOthers.equals(others);
+                return savedOtherMembers.equals(others);
             } finally {
                 saveLock.unlock();
             }

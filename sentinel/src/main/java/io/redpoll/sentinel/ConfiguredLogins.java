@@ -12,39 +12,39 @@ import io.redpoll.sentinel.state.Shard;
 /// The logins of a sentinel process. They are those of Redis Sentinel, unless `cluster-secret` is set.
 final class ConfiguredLogins implements Logins, StateListener {
     private final SentinelConfig config;
-    private final PeerLogin secretLogin;
+    private final PeerLogin clusterSecretLogin;
 
     /// The settings for every shard of the cluster, as the group has agreed on them.
     private volatile Settings agreedSettings = Settings.getDefaultInstance();
 
     ConfiguredLogins(SentinelConfig config) {
         this.config = config;
-        this.secretLogin = PeerLogin.ofClusterSecret(config.clusterSecret());
+        this.clusterSecretLogin = PeerLogin.ofClusterSecret(config.clusterSecret());
     }
 
     @Override
     public PeerLogin forSentinels() {
-        return preferSecretLogin(
+        return clusterSecretLoginOr(
                 new PeerLogin(config.peerUser(), config.peerPassword(), "sentinel sentinel-user and sentinel-pass")
                         .withFallback(requirepassLogin()));
     }
 
     @Override
     public PeerLogin forClusterNodes() {
-        var everyShard = ControlState.EVERY_SHARD;
-        return preferSecretLogin(login(everyShard, agreedSettings)
-                .withFallback(login(everyShard, config.masterSettings(everyShard)))
+        var everyShard = ControlState.ALL_SHARDS_NAME;
+        return clusterSecretLoginOr(loginFromSettings(everyShard, agreedSettings)
+                .withFallback(loginFromSettings(everyShard, config.masterSettings(everyShard)))
                 .withFallback(requirepassLogin()));
     }
 
     @Override
     public PeerLogin forShard(Shard shard) {
-        var own = login(
+        var own = loginFromCredentials(
                 shard.name(), shard.directives().authUser(), shard.directives().authPass());
         if (shard.isStandalone()) {
-            return own.withFallback(secretLogin);
+            return own.withFallback(clusterSecretLogin);
         }
-        return own.password().isEmpty() ? forClusterNodes() : preferSecretLogin(own);
+        return own.password().isEmpty() ? forClusterNodes() : clusterSecretLoginOr(own);
     }
 
     @Override
@@ -52,24 +52,24 @@ final class ConfiguredLogins implements Logins, StateListener {
         return config.localSettings().commandName(master, command);
     }
 
-    private PeerLogin preferSecretLogin(PeerLogin withoutSecret) {
-        return secretLogin.password().isEmpty() ? withoutSecret : secretLogin;
+    private PeerLogin clusterSecretLoginOr(PeerLogin withoutSecret) {
+        return clusterSecretLogin.password().isEmpty() ? withoutSecret : clusterSecretLogin;
     }
 
     private PeerLogin requirepassLogin() {
         return new PeerLogin("", config.password(), "requirepass");
     }
 
-    private static PeerLogin login(String name, Settings settings) {
-        return login(name, settings.getAuthUser(), settings.getAuthPass());
+    private static PeerLogin loginFromSettings(String name, Settings settings) {
+        return loginFromCredentials(name, settings.getAuthUser(), settings.getAuthPass());
     }
 
-    private static PeerLogin login(String name, String user, String password) {
+    private static PeerLogin loginFromCredentials(String name, String user, String password) {
         return new PeerLogin(user, password, "sentinel auth-user and auth-pass for " + name);
     }
 
     @Override
     public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
-        agreedSettings = after.settings(ControlState.EVERY_SHARD);
+        agreedSettings = after.settings(ControlState.ALL_SHARDS_NAME);
     }
 }

@@ -40,17 +40,17 @@ import org.jspecify.annotations.Nullable;
 /// loop.
 public final class ControlPlane implements AutoCloseable {
     /// The pause between two runs while a shard needs attention.
-    private static final long BUSY_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long BUSY_TICK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// The shortest pause between two runs, for each shard, because a run looks at all of them.
-    private static final long PAUSE_NS_PER_SHARD = 40_000;
+    private static final long TICK_PAUSE_NS_PER_SHARD = 40_000;
 
-    private static final long CLOSE_MS_MAX = 1_000;
+    private static final long CLOSE_TIMEOUT_MS = 1_000;
 
     /// Each refusal in an advice is a copy of a text that another process has chosen.
-    private static final int ADVISED_REFUSALS_MAX = 20;
+    private static final int REFUSALS_PER_ADVICE_MAX = 20;
 
-    private final String id;
+    private final String sentinelId;
     private final boolean isEmbeddedInNode;
     private final Events events;
     private final RpcChannels channels;
@@ -64,7 +64,7 @@ public final class ControlPlane implements AutoCloseable {
     private final MapWatchers mapWatchers;
     private final AttachmentService attachmentService;
     private final List<PeerServices> offeredServices = new CopyOnWriteArrayList<>();
-    private final StateCharge stateCharge = new StateCharge();
+    private final StateCharge stateHeapAccounting = new StateCharge();
     private final MonotonicClock clock = MonotonicClock.SYSTEM;
 
     private volatile boolean isClosed;
@@ -76,20 +76,20 @@ public final class ControlPlane implements AutoCloseable {
     private @Nullable ScheduledFuture<?> nextTick;
 
     /// When [#tick()] may run again. Used only by the event loop.
-    private long pauseUntilNs = clock.nowNs();
+    private long nextTickAllowedAtNs = clock.nowNs();
 
-    /// Whether [#tickSoon()] was called since the last run began.
+    /// Whether [#requestImmediateTick()] was called since the last run began.
     private final AtomicBoolean isTickRequested = new AtomicBoolean();
 
     /// Creates everything. The sentinel is in no group until [#start()].
     ///
-    /// @param id the id of this sentinel, 40 hexadecimal digits
+    /// @param sentinelId the id of this sentinel, 40 hexadecimal digits
     /// @param server the server on which this sentinel offers its services; it is not closed
     /// @param tls the TLS context for connections to other processes
     /// @param onJoined called once this sentinel is a member of the group, so that it can propose the masters and
     ///     settings from its configuration file
     public ControlPlane(
-            String id,
+            String sentinelId,
             Path directory,
             HostAndPort self,
             PeerServer server,
@@ -99,20 +99,20 @@ public final class ControlPlane implements AutoCloseable {
             RaftTiming timing,
             Events events,
             Greeting onJoined) {
-        this.id = id;
-        this.isEmbeddedInNode = initialGroup.origin() == InitialGroup.Origin.NODE;
+        this.sentinelId = sentinelId;
+        this.isEmbeddedInNode = initialGroup.memberSource() == InitialGroup.Origin.NODE;
         this.events = events;
         channels = new RpcChannels(this::ownSentinelEntry, logins, tls);
         group = new ControlGroup(directory.resolve("raft"), self, server, this::channelTo, timing);
-        channels.keepChannelsOf(group::state, StateLimits.PROCESS.nodesMax());
-        mapWatchers = new MapWatchers(id, () -> group.leaderAddress().isPresent());
+        channels.keepChannelsOfKnownPeers(group::state, StateLimits.PROCESS_WIDE.nodesMax());
+        mapWatchers = new MapWatchers(sentinelId, () -> group.leaderAddress().isPresent());
         group.addListener(mapWatchers);
         if (isEmbeddedInNode) {
-            group.addListener(stateCharge);
+            group.addListener(stateHeapAccounting);
         }
-        group.addListener(new SwitchMaster(id, events));
-        group.addListener((before, after, entry) -> tickSoon());
-        health = new Health(group::state, ownSentinelEntry(), channels, events, clock, this::tickSoon);
+        group.addListener(new SwitchMaster(sentinelId, events));
+        group.addListener((before, after, entry) -> requestImmediateTick());
+        health = new Health(group::state, ownSentinelEntry(), channels, events, clock, this::requestImmediateTick);
         discovery = new GroupDiscovery(
                 this::ownSentinelEntry,
                 initialGroup.usesDiscovery(),
@@ -122,7 +122,8 @@ public final class ControlPlane implements AutoCloseable {
                 tls,
                 events);
         var counts = new FailoverCounts(System::currentTimeMillis);
-        supervisors = new ShardSupervisors(group, channels, health, events, counts, discovery::authority, clock, id);
+        supervisors = new ShardSupervisors(
+                group, channels, health, events, counts, discovery::authorityOver, clock, sentinelId);
         autoRebalance = new AutoRebalance(group, health, channels, events, clock);
         controlService = new ControlService(group, supervisors, mapWatchers, channels, events, this::buildAdviceReply);
         attachmentService = new AttachmentService(group, channels);
@@ -137,16 +138,16 @@ public final class ControlPlane implements AutoCloseable {
                 onJoined);
         group.addListener(membership);
         offeredServices.add(server.offerServices(
-                new PeersService(id, group, channels, this::buildOpinionsReply, controlService::newNodes)));
+                new PeersService(sentinelId, group, channels, this::buildOpinionsReply, controlService::newNodes)));
         channels.setLeaseGrantor(supervisors.leases());
-        channels.onHandOverRequest(controlService::handOver);
-        channels.loop().execute(this::tick);
+        channels.setHandOverHandler(controlService::handOver);
+        channels.probeLoop().execute(this::tick);
     }
 
     private SentinelEntry ownSentinelEntry() {
         var self = group.selfAddress();
         return SentinelEntry.newBuilder()
-                .setId(id)
+                .setId(sentinelId)
                 .setHost(self.host())
                 .setPort(self.port())
                 .setInNode(isEmbeddedInNode)
@@ -154,18 +155,18 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     private Channel channelTo(HostAndPort other) {
-        return channels.sentinel(other.host(), other.port());
+        return channels.channelToSentinel(other.host(), other.port());
     }
 
     /// Until now, nodes and tools were refused, so that they ask a sentinel that has a group.
     private void offerControlServices(PeerServer server) {
-        group.addListener(new SentinelRemoval(group, id, events));
+        group.addListener(new SentinelRemoval(group, sentinelId, events));
         offeredServices.add(server.offerServices(attachmentService, controlService));
     }
 
     /// Reads the data directory, or founds a group of one with the configured masters. Waits for no other sentinel.
-    void prepare() throws IOException, InterruptedException {
-        membership.prepare();
+    void loadOrCreateGroup() throws IOException, InterruptedException {
+        membership.loadOrCreateGroup();
     }
 
     /// Finds the group in the background.
@@ -175,9 +176,9 @@ public final class ControlPlane implements AutoCloseable {
 
     /// Like [#start()], but first waits until the other sentinels have said whether there is a group. Closes this
     /// object if it fails.
-    void startAfterSearch() throws IOException, InterruptedException {
+    void searchForGroupAndStart() throws IOException, InterruptedException {
         try {
-            membership.prepare();
+            membership.loadOrCreateGroup();
             membership.startRaft();
         } catch (IOException | InterruptedException | RuntimeException failed) {
             close();
@@ -192,8 +193,8 @@ public final class ControlPlane implements AutoCloseable {
         void onJoined(ControlGroup group) throws IOException;
     }
 
-    public String id() {
-        return id;
+    public String sentinelId() {
+        return sentinelId;
     }
 
     public ControlGroup group() {
@@ -233,7 +234,7 @@ public final class ControlPlane implements AutoCloseable {
             return;
         }
         isTickRequested.set(false);
-        long pauseNs = BUSY_PAUSE_NS;
+        long pauseNs = BUSY_TICK_INTERVAL_NS;
         try {
             disconnectNodesIfRemoved();
             if (!isRemoved && group.leaderAddress().isEmpty()) {
@@ -241,13 +242,13 @@ public final class ControlPlane implements AutoCloseable {
             }
             pauseNs = health.tick();
             boolean isBusy = supervisors.tick();
-            pauseNs = isBusy ? Math.min(pauseNs, BUSY_PAUSE_NS) : pauseNs;
+            pauseNs = isBusy ? Math.min(pauseNs, BUSY_TICK_INTERVAL_NS) : pauseNs;
         } catch (RuntimeException | Error failure) { // an Error may pass, such as a lack of threads
             events.logNotice("nodes could not be checked, trying again: " + failure);
         }
-        pauseUntilNs =
-                clock.nowNs() + PAUSE_NS_PER_SHARD * group.state().shards().size();
-        nextTick = channels.loop().schedule(this::tick, pauseNs, TimeUnit.NANOSECONDS);
+        nextTickAllowedAtNs =
+                clock.nowNs() + TICK_PAUSE_NS_PER_SHARD * group.state().shards().size();
+        nextTick = channels.probeLoop().schedule(this::tick, pauseNs, TimeUnit.NANOSECONDS);
     }
 
     /// A planned tick would keep this whole sentinel in the heap for seconds.
@@ -270,15 +271,15 @@ public final class ControlPlane implements AutoCloseable {
     }
 
     /// Something has changed: runs now instead of at the next regular time.
-    private void tickSoon() {
+    private void requestImmediateTick() {
         if (isTickRequested.getAndSet(true)) {
             return;
         }
-        channels.loop().execute(() -> {
+        channels.probeLoop().execute(() -> {
             var planned = nextTick;
-            long remainingPauseNs = Math.max(0, pauseUntilNs - clock.nowNs());
+            long remainingPauseNs = Math.max(0, nextTickAllowedAtNs - clock.nowNs());
             if (planned != null && planned.getDelay(TimeUnit.NANOSECONDS) > remainingPauseNs && planned.cancel(false)) {
-                nextTick = channels.loop().schedule(this::tick, remainingPauseNs, TimeUnit.NANOSECONDS);
+                nextTick = channels.probeLoop().schedule(this::tick, remainingPauseNs, TimeUnit.NANOSECONDS);
             }
         });
     }
@@ -299,17 +300,17 @@ public final class ControlPlane implements AutoCloseable {
                 .forEach(node -> refusals.put(node.getHost() + ":" + node.getPort(), health.refusalReason(node)));
         refusals.values().removeIf(String::isEmpty);
         refusals.keySet().stream()
-                .limit(ADVISED_REFUSALS_MAX)
+                .limit(REFUSALS_PER_ADVICE_MAX)
                 .forEach(peer -> advice.addFailoverProblems(peer + " refuses " + self + ": " + refusals.get(peer)));
-        if (refusals.size() > ADVISED_REFUSALS_MAX) {
-            advice.addFailoverProblems((refusals.size() - ADVISED_REFUSALS_MAX) + " more processes refuse " + self);
+        if (refusals.size() > REFUSALS_PER_ADVICE_MAX) {
+            advice.addFailoverProblems((refusals.size() - REFUSALS_PER_ADVICE_MAX) + " more processes refuse " + self);
         }
         return advice.build();
     }
 
     private OpinionsReply buildOpinionsReply() {
         return OpinionsReply.newBuilder()
-                .setSentinelId(id)
+                .setSentinelId(sentinelId)
                 .addAllDown(health.down())
                 .setTerm(group.term())
                 .setLeader(group.leaderAddress().map(HostAndPort::toString).orElse(""))
@@ -320,11 +321,11 @@ public final class ControlPlane implements AutoCloseable {
     public void close() throws IOException {
         isClosed = true;
 
-        stateCharge.close();
+        stateHeapAccounting.close();
         autoRebalance.close();
         mapWatchers.close();
         offeredServices.forEach(PeerServices::close);
-        channels.loop().submit(this::stopTicks).awaitUninterruptibly(CLOSE_MS_MAX);
+        channels.probeLoop().submit(this::stopTicks).awaitUninterruptibly(CLOSE_TIMEOUT_MS);
         channels.close();
         membership.close();
     }

@@ -48,7 +48,7 @@ public final class EmbeddedSentinels implements EmbeddedSentinel.Provider {
                 RaftTiming.DEFAULT,
                 new Events(new NodeLog()),
                 group -> {});
-        plane.startAfterSearch();
+        plane.searchForGroupAndStart();
         return new Running(plane);
     }
 

@@ -19,11 +19,11 @@ import java.io.IOException;
 /// file therefore counts only if the group lacks it. For a file that was never rewritten, the group stores the last
 /// content, so that reading it again changes nothing: see the state's `Configure` and `Monitor`.
 record FileProposals(SentinelConfig config, Events events, FileUpdates fileUpdates) {
-    void propose(ControlGroup group) throws IOException {
+    void proposeConfiguredMasters(ControlGroup group) throws IOException {
         for (var master : config.masters()) {
             // The settings come first, because they have the login that the first heartbeat needs.
             for (var origin : Origin.values()) {
-                var settings = config.file().settingsWithOrigin(master, origin);
+                var settings = config.configRewrite().settingsWithOrigin(master, origin);
                 if (!settings.equals(Settings.getDefaultInstance())) {
                     boolean isFirstEdit =
                             origin != Origin.CONFIGURATION && group.state().isUnknownName(master.name());
@@ -32,7 +32,7 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates fileUpdat
                             .setSettings(settings)
                             .setFromFile(origin == Origin.CONFIGURATION)
                             .setIfAbsent(origin == Origin.WRITTEN || isFirstEdit);
-                    propose(group, master, ControlEntry.newBuilder().setConfigure(configure));
+                    proposeMasterChange(group, master, ControlEntry.newBuilder().setConfigure(configure));
                 }
             }
             var address = master.address();
@@ -42,8 +42,8 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates fileUpdat
                         .setHost(address.host())
                         .setPort(address.port())
                         .setFromFile(true)
-                        .setIfAbsent(config.file().addressOrigin(master.name(), address) == Origin.WRITTEN);
-                propose(group, master, ControlEntry.newBuilder().setMonitor(monitor));
+                        .setIfAbsent(config.configRewrite().addressOrigin(master.name(), address) == Origin.WRITTEN);
+                proposeMasterChange(group, master, ControlEntry.newBuilder().setMonitor(monitor));
                 group.state()
                         .shard(master.name())
                         .ifPresent(shard -> events.publish(
@@ -56,8 +56,9 @@ record FileProposals(SentinelConfig config, Events events, FileUpdates fileUpdat
         fileUpdates.listenTo(group);
     }
 
-    private void propose(ControlGroup group, MasterDirectives master, ControlEntry.Builder entry) throws IOException {
-        var outcome = group.propose(entry);
+    private void proposeMasterChange(ControlGroup group, MasterDirectives master, ControlEntry.Builder entry)
+            throws IOException {
+        var outcome = group.commitAndAwaitApplied(entry);
         if (!outcome.getAccepted()) {
             events.logNotice("the file's " + master.name() + " is refused: " + outcome.getReason());
         }

@@ -50,7 +50,7 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
     ///
     /// @param mayBeFirstStart whether the others may not have started yet. If so, they count as new after a while
     /// @return empty if there is no group yet
-    List<Peer> awaitGroupOrAllNew(Events events, boolean mayBeFirstStart, WaitLimit limit)
+    List<Peer> awaitGroupOrAllPeersNew(Events events, boolean mayBeFirstStart, WaitLimit limit)
             throws IOException, InterruptedException {
         var unanswered = new LinkedHashSet<>(otherSentinels);
         long beganNs = System.nanoTime();
@@ -111,7 +111,7 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
     ///
     /// @param self this sentinel with its current address, which is sent along with the request
     Collection<Peer> askAllForAddresses(Peer self) {
-        var request = LocationRequest.newBuilder().setSelf(self.toWire()).build();
+        var request = LocationRequest.newBuilder().setSelf(self.toGroupPeer()).build();
         return this.<Peer>askAllInParallel(other -> {
                     try {
                         return Optional.of(Peer.of(channels.peerStub(other.host(), other.port(), ANSWER_TIMEOUT_MS)
@@ -136,7 +136,7 @@ record GroupSearch(List<HostAndPort> otherSentinels, List<HostAndPort> leavingMe
     }
 
     /// Whether a member of the group may be replaced: it is leaving, or it is not configured and does not answer.
-    boolean mayBeReplaced(HostAndPort member) {
+    boolean mayReplaceMember(HostAndPort member) {
         return leavingMembers.contains(member)
                 || (!otherSentinels.contains(member)
                         && askForGroup(member, REMOVAL_TIMEOUT_MS, () -> {}).isEmpty());

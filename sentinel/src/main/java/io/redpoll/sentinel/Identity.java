@@ -11,15 +11,15 @@ import org.jspecify.annotations.Nullable;
 
 /// The id of a sentinel: `sentinel myid`, or 40 hexadecimal digits that are created once for a data directory.
 final class Identity {
-    private static final String FILE = "sentinel.id";
+    private static final String FILE_NAME = "sentinel.id";
     private static final int ID_BYTES = 20;
 
     private Identity() {}
 
     /// @param configuredId value of `sentinel myid`; used if the directory has no id yet
-    static String of(Path directory, @Nullable String configuredId) throws IOException {
+    static String loadOrCreate(Path directory, @Nullable String configuredId) throws IOException {
         Files.createDirectories(directory);
-        var file = directory.resolve(FILE);
+        var file = directory.resolve(FILE_NAME);
         if (Files.exists(file)) {
             var id = Files.readString(file).strip();
             if (!id.matches("\\S+")) {

@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 /// @param knownAddresses addresses at which [discovery][io.redpoll.sentinel.discovery.GroupDiscovery] looks for
 ///     sentinels
 public record InitialGroup(
-        Origin origin,
+        Origin memberSource,
         Members members,
         List<HostAndPort> leavingMembers,
         Supplier<List<HostAndPort>> currentAddresses,
@@ -25,7 +25,7 @@ public record InitialGroup(
         AddressSearch ownAddressSearch) {
     /// Whether no list names the members, so that the sentinels must find each other.
     boolean usesDiscovery() {
-        return origin == Origin.DISCOVERY;
+        return memberSource == Origin.DISCOVERY;
     }
 
     /// The source of the list of members.
@@ -68,7 +68,7 @@ public record InitialGroup(
     }
 
     /// The group of a sentinel process that no operator has assigned to one.
-    static InitialGroup of(SentinelConfig config, HostAndPort self) {
+    static InitialGroup fromConfig(SentinelConfig config, HostAndPort self) {
         if (config.peers().isEmpty()) {
             return new InitialGroup(
                     Origin.DISCOVERY,

@@ -42,8 +42,11 @@ record KnownReplicas(Map<String, List<HostAndPort>> replicasByMaster, ControlPla
                     if (!shard.master().getId().isEmpty()) {
                         unreached.remove(shard.name());
                     } else if (addresses != null
-                            && controlPlane.health().of(shard.master(), shard).isDown()) {
-                        tryToLearnReplicas(shard, addresses);
+                            && controlPlane
+                                    .health()
+                                    .verdictFor(shard.master(), shard)
+                                    .isSubjectivelyDown()) {
+                        tryDiscoverReplicas(shard, addresses);
                     }
                 }
             }
@@ -52,7 +55,7 @@ record KnownReplicas(Map<String, List<HostAndPort>> replicasByMaster, ControlPla
         }
     }
 
-    private void tryToLearnReplicas(Shard shard, List<HostAndPort> addresses) {
+    private void tryDiscoverReplicas(Shard shard, List<HostAndPort> addresses) {
         var replicas = new ArrayList<NodeEntry>();
         var answers = new ArrayList<StatusReply>();
         try {
@@ -97,7 +100,7 @@ record KnownReplicas(Map<String, List<HostAndPort>> replicasByMaster, ControlPla
         try {
             if (controlPlane
                     .group()
-                    .propose(ControlEntry.newBuilder().setLearn(learn))
+                    .commitAndAwaitApplied(ControlEntry.newBuilder().setLearn(learn))
                     .getAccepted()) {
                 events.logNotice(shard.name() + " is down, and its replicas are those of sentinel known-replica");
             }

@@ -29,14 +29,14 @@ import java.util.function.Supplier;
 /// A sentinel that is given a list of members founds that group or enters it. Any other sentinel begins as a group of
 /// one. After that, [GroupDiscovery] takes over as long as there are monitored masters.
 final class Membership implements StateListener, AutoCloseable {
-    private static final long RETRY_MS = 200;
+    private static final long RETRY_DELAY_MS = 200;
     private static final long ADDRESS_CHECK_PERIOD_NS = TimeUnit.SECONDS.toNanos(5);
 
     /// How long a node waits for the group of its new sentinel. Its other changes of that sentinel wait meanwhile.
-    private static final Duration NODE_WAIT_MAX = Duration.ofSeconds(20);
+    private static final Duration EMBEDDED_JOIN_TIMEOUT = Duration.ofSeconds(20);
 
     /// A node has no id until it has answered.
-    private static final Comparator<NodeEntry> ANSWERED_FIRST =
+    private static final Comparator<NodeEntry> NODES_WITH_ID_FIRST =
             Comparator.comparing((NodeEntry node) -> node.getId().isEmpty()).thenComparing(NodeEntry::getHost);
 
     private final Supplier<SentinelEntry> ownEntry;
@@ -47,8 +47,8 @@ final class Membership implements StateListener, AutoCloseable {
     private final Events events;
     private final Runnable onRaftStarted;
     private final ControlPlane.Greeting onJoined;
-    private final Thread thread = Thread.ofVirtual().name("membership").unstarted(this::run);
-    private final CoalescedTask rejoinTask = new CoalescedTask("introduction", this::joinAgain);
+    private final Thread joinThread = Thread.ofVirtual().name("membership").unstarted(this::runMembershipLoop);
+    private final CoalescedTask rejoinTask = new CoalescedTask("introduction", this::rejoinClusterMap);
 
     /// Released by each change of the state.
     private final Semaphore stateChangeSignal = new Semaphore(0);
@@ -68,7 +68,7 @@ final class Membership implements StateListener, AutoCloseable {
     private boolean hasJoined;
     private boolean hasProposedConfiguration;
     private String lastWarning = "";
-    private List<List<String>> checkedHosts = List.of();
+    private List<List<String>> lastAddressCheckHosts = List.of();
     private long addressCheckedAtNs = System.nanoTime();
 
     /// @param ownEntry returns the entry of this sentinel
@@ -94,7 +94,7 @@ final class Membership implements StateListener, AutoCloseable {
     }
 
     /// Does all that needs no other sentinel.
-    void prepare() throws IOException, InterruptedException {
+    void loadOrCreateGroup() throws IOException, InterruptedException {
         group.directory().setAsideIfDamaged().ifPresent(events::logNotice);
         if (group.directory().hasData()) {
             try {
@@ -146,10 +146,10 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Continues in the background.
     void start() {
-        thread.start();
+        joinThread.start();
     }
 
-    private void run() {
+    private void runMembershipLoop() {
         try {
             while (!isClosed) {
                 stateChangeSignal.drainPermits();
@@ -160,7 +160,7 @@ final class Membership implements StateListener, AutoCloseable {
                         && group.state().shards().stream().noneMatch(Shard::isStandalone)) {
                     stateChangeSignal.acquire();
                 } else {
-                    Thread.sleep(RETRY_MS);
+                    Thread.sleep(RETRY_DELAY_MS);
                 }
             }
         } catch (InterruptedException end) {
@@ -175,7 +175,7 @@ final class Membership implements StateListener, AutoCloseable {
                 updateOwnAddressIfDue();
             }
             if (hasJoined || !isNewToGroup) {
-                discovery.run();
+                discovery.surveyAndMoveToBetterGroup();
             }
             if (initialGroup.usesDiscovery() ? group.leaderAddress().isPresent() : !hasProposedConfiguration) {
                 joinAndProposeConfiguration();
@@ -196,16 +196,16 @@ final class Membership implements StateListener, AutoCloseable {
         var nodes = group.state().shards().stream()
                 .filter(Shard::isStandalone)
                 .flatMap(shard -> shard.nodes().stream())
-                .sorted(ANSWERED_FIRST)
+                .sorted(NODES_WITH_ID_FIRST)
                 .map(NodeEntry::getHost)
                 .distinct()
                 .toList();
         var members = otherMembers().stream().map(HostAndPort::host).distinct().toList();
         var hosts = List.of(members, nodes);
-        if (hosts.equals(checkedHosts) && System.nanoTime() - addressCheckedAtNs < ADDRESS_CHECK_PERIOD_NS) {
+        if (hosts.equals(lastAddressCheckHosts) && System.nanoTime() - addressCheckedAtNs < ADDRESS_CHECK_PERIOD_NS) {
             return;
         }
-        checkedHosts = hosts;
+        lastAddressCheckHosts = hosts;
         addressCheckedAtNs = System.nanoTime();
         initialGroup
                 .ownAddressSearch()
@@ -233,14 +233,14 @@ final class Membership implements StateListener, AutoCloseable {
             wasAccepted = true;
         }
         if (!group.state().sentinels().contains(ownEntry.get())) {
-            if (!isNewToGroup && !initialGroup.usesDiscovery() && isReplaced()) {
+            if (!isNewToGroup && !initialGroup.usesDiscovery() && isSelfReplaced()) {
                 throw new IOException("the group has removed this sentinel while it was down");
             }
             // Tools take the entry in the map as proof that the group no longer depends on its former members.
             if (group.isChangingMembers()) {
                 throw new IOException("the group is still changing its members");
             }
-            var outcome = group.propose(ControlEntry.newBuilder().setJoin(ownEntry.get()));
+            var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder().setJoin(ownEntry.get()));
             if (!outcome.getAccepted() && ownEntry.get().getInNode()) {
                 startAddressExchange(); // the leader may know only a former address
                 throw new IOException(outcome.getReason());
@@ -275,9 +275,9 @@ final class Membership implements StateListener, AutoCloseable {
             throw new IOException("accepted, waiting for the group's leader");
         }
         var next = new ArrayList<>(existing);
-        next.removeIf(peer -> groupSearch.mayBeReplaced(peer.address()));
+        next.removeIf(peer -> groupSearch.mayReplaceMember(peer.address()));
         next.add(own);
-        boolean isPair = initialGroup.origin() == InitialGroup.Origin.CONFIGURATION
+        boolean isPair = initialGroup.memberSource() == InitialGroup.Origin.CONFIGURATION
                 && groupSearch.otherSentinels().size() == 1;
         if (next.size() == 2 && !isPair) {
             next.add(groupSearch.findSentinelsWithoutGroup().stream()
@@ -294,11 +294,14 @@ final class Membership implements StateListener, AutoCloseable {
     /// @return empty if the sentinels are all new
     private List<Peer> awaitGroupToEnter() throws IOException, InterruptedException {
         var self = group.selfAddress();
-        var limit = initialGroup.origin() == InitialGroup.Origin.NODE ? WaitLimit.of(NODE_WAIT_MAX) : WaitLimit.NONE;
+        var limit = initialGroup.memberSource() == InitialGroup.Origin.NODE
+                ? WaitLimit.startingNow(EMBEDDED_JOIN_TIMEOUT)
+                : WaitLimit.NONE;
         // A node names other sentinels only if they have a group, so its sentinel must not create a second one.
-        var existing = initialGroup.origin() == InitialGroup.Origin.OPERATOR
+        var existing = initialGroup.memberSource() == InitialGroup.Origin.OPERATOR
                 ? groupSearch.awaitGroup(events)
-                : groupSearch.awaitGroupOrAllNew(events, initialGroup.origin() != InitialGroup.Origin.NODE, limit);
+                : groupSearch.awaitGroupOrAllPeersNew(
+                        events, initialGroup.memberSource() != InitialGroup.Origin.NODE, limit);
         var lastWarning = "";
         while (existing.stream().anyMatch(peer -> peer.address().equals(self))) {
             limit.throwIfExceeded();
@@ -306,14 +309,14 @@ final class Membership implements StateListener, AutoCloseable {
                 ControlGroup.removeFormerPeer(
                         existing,
                         peer -> peer.address().equals(self),
-                        other -> channels.sentinel(other.host(), other.port()));
+                        other -> channels.channelToSentinel(other.host(), other.port()));
             } catch (IOException noMajority) {
                 if (lastWarning.isEmpty()) {
                     lastWarning = String.valueOf(noMajority.getMessage());
                     events.logNotice(
                             "this sentinel has lost its data and waits until the others can accept it: " + lastWarning);
                 }
-                Thread.sleep(RETRY_MS);
+                Thread.sleep(RETRY_DELAY_MS);
             }
             var now = GroupSearch.firstReportedGroup(groupSearch.askAllForMembers());
             existing = now.isEmpty() ? existing : now;
@@ -323,7 +326,7 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Whether all members that answer say that this sentinel is not in the group. Compares ids, because the members
     /// may know this sentinel by a former address.
-    private boolean isReplaced() {
+    private boolean isSelfReplaced() {
         var groups = new GroupSearch(otherMembers(), List.of(), channels)
                 .askAllForMembers().values().stream()
                         .filter(peers -> !peers.isEmpty())
@@ -340,8 +343,8 @@ final class Membership implements StateListener, AutoCloseable {
     private void removeReplacedSentinels() throws IOException {
         for (var former : group.state().sentinels()) {
             var member = new HostAndPort(former.getHost(), former.getPort());
-            if (!group.memberAddresses().contains(member) && groupSearch.mayBeReplaced(member)) {
-                group.propose(ControlEntry.newBuilder().setPart(former.getId()));
+            if (!group.memberAddresses().contains(member) && groupSearch.mayReplaceMember(member)) {
+                group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(former.getId()));
             }
         }
     }
@@ -366,7 +369,7 @@ final class Membership implements StateListener, AutoCloseable {
                         || group.leaderAddress().map(answered::contains).orElse(false)) {
                     return;
                 }
-                Thread.sleep(RETRY_MS);
+                Thread.sleep(RETRY_DELAY_MS);
             }
         } catch (InterruptedException end) {
             Thread.currentThread().interrupt();
@@ -376,7 +379,7 @@ final class Membership implements StateListener, AutoCloseable {
     }
 
     private List<HostAndPort> currentMemberAddresses() {
-        return switch (initialGroup.origin()) {
+        return switch (initialGroup.memberSource()) {
             case DISCOVERY -> otherMembers();
             case CONFIGURATION, OPERATOR -> groupSearch.otherSentinels();
             case NODE -> initialGroup.currentAddresses().get();
@@ -393,10 +396,10 @@ final class Membership implements StateListener, AutoCloseable {
 
     /// Adds this sentinel to the cluster map again. Another sentinel may have removed it because it did not answer in
     /// time.
-    private void joinAgain() {
+    private void rejoinClusterMap() {
         try {
-            if (!isClosed && !group.isRemoved() && !isReplaced()) {
-                group.propose(ControlEntry.newBuilder().setJoin(ownEntry.get()));
+            if (!isClosed && !group.isRemoved() && !isSelfReplaced()) {
+                group.commitAndAwaitApplied(ControlEntry.newBuilder().setJoin(ownEntry.get()));
             }
         } catch (IOException noMajority) {
             events.logNotice(
@@ -417,7 +420,7 @@ final class Membership implements StateListener, AutoCloseable {
         try {
             group.close();
         } finally {
-            thread.interrupt();
+            joinThread.interrupt();
         }
     }
 }

@@ -18,19 +18,21 @@ import org.jspecify.annotations.Nullable;
 ///
 /// It works even before the sentinel has found its group, which may take a long time if other sentinels are down.
 final class MonitoringPort implements AutoCloseable {
-    private final LoopWatch loopWatch;
+    private final LoopWatch eventLoopWatchdog;
     private final MetricsPage metricsPage = new MetricsPage();
     private final HttpPort httpPort;
     private volatile @Nullable ControlPlane controlPlane;
 
     /// Starts to listen.
-    MonitoringPort(MetricsConfig config, LoopWatch loopWatch) throws IOException {
-        this.loopWatch = loopWatch;
+    MonitoringPort(MetricsConfig config, LoopWatch eventLoopWatchdog) throws IOException {
+        this.eventLoopWatchdog = eventLoopWatchdog;
         httpPort = new HttpPort(HttpListener.bindAddress(config.bindAddress(), config.port()), null);
         httpPort.addHealthCheck(
                 "/health/live",
                 "alive",
-                () -> loopWatch.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s"));
+                () -> eventLoopWatchdog.isResponsive()
+                        ? List.of()
+                        : List.of("an event loop has been blocked for 30 s"));
         httpPort.addHealthCheck("/health/ready", "ready", this::readinessProblems);
         metricsPage.addCollector(this::scrapeBasicMetrics);
         httpPort.addPage("/metrics", new HttpPort.Login(config.user(), config.password()), metricsPage);
@@ -53,8 +55,8 @@ final class MonitoringPort implements AutoCloseable {
         scrape.add(
                 "redpoll_loop_stall_seconds",
                 "The longest delay that an event loop caused in the last 30 to 60 s.",
-                loopWatch.longestStallNs() / 1e9);
-        loopWatch.submitProbes();
+                eventLoopWatchdog.longestStallNs() / 1e9);
+        eventLoopWatchdog.submitProbes();
         return scrape.snapshots();
     }
 

@@ -25,7 +25,7 @@ final class OwnAddress {
     private OwnAddress() {}
 
     /// The announced address; otherwise the configured peer that is on this machine; otherwise a guess.
-    static HostAndPort of(SentinelConfig config) throws SocketException {
+    static HostAndPort resolve(SentinelConfig config) throws SocketException {
         int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         var announced = config.announceHost();
         if (announced != null) {
@@ -43,7 +43,8 @@ final class OwnAddress {
     /// unless that is a loopback address and some of the other sentinels are on other machines.
     ///
     /// @param others the sentinels that must reach this one
-    static HostAndPort of(SentinelConfig config, String askedHost, List<HostAndPort> others) throws SocketException {
+    static HostAndPort resolve(SentinelConfig config, String askedHost, List<HostAndPort> others)
+            throws SocketException {
         int port = config.announcePort() > 0 ? config.announcePort() : config.mainPort();
         var announced = config.announceHost();
         if (announced != null) {
@@ -69,16 +70,16 @@ final class OwnAddress {
                 .map(host -> new HostAndPort(host, port));
     }
 
-    /// @param source the address at which the destination reaches this sentinel
+    /// @param sourceAddress the address at which the destination reaches this sentinel
     /// @param isRemote whether the destination is another machine
-    record Route(String source, boolean isRemote) {}
+    record Route(String sourceAddress, boolean isRemote) {}
 
     /// Asks for as few routes as possible, because each may need a name lookup.
     static Optional<String> chooseSourceHost(
             String currentHost, List<String> members, List<String> nodes, Function<String, Optional<Route>> routes) {
         var first = Optional.<String>empty();
         for (var member : members) {
-            var source = routes.apply(member).filter(Route::isRemote).map(Route::source);
+            var source = routes.apply(member).filter(Route::isRemote).map(Route::sourceAddress);
             if (source.filter(currentHost::equals).isPresent()) {
                 return source;
             }
@@ -86,7 +87,7 @@ final class OwnAddress {
         }
         return first.or(() -> Stream.concat(nodes.stream(), members.stream())
                 .flatMap(host -> routes.apply(host).stream())
-                .map(Route::source)
+                .map(Route::sourceAddress)
                 .findFirst());
     }
 
@@ -97,10 +98,10 @@ final class OwnAddress {
             var destination = HostLookups.FOR_KNOWN_HOSTS.resolve(host, ROUTE_PROBE_PORT, Math.max(0, timeoutMs));
             socket.connect(destination);
             var source = socket.getLocalAddress();
-            if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScope(source)) {
+            if (source.isLoopbackAddress() || source.isAnyLocalAddress() || needsScopeId(source)) {
                 return Optional.empty();
             }
-            return restrictToBindAddresses(config, withoutScope(source.getHostAddress()))
+            return restrictToBindAddresses(config, withoutScopeId(source.getHostAddress()))
                     .map(address -> new Route(address, !source.equals(destination.getAddress())));
         } catch (IOException noRoute) {
             return Optional.empty();
@@ -108,7 +109,7 @@ final class OwnAddress {
     }
 
     /// Whether other machines can use an address only with the name of their own interface.
-    private static boolean needsScope(InetAddress address) {
+    private static boolean needsScopeId(InetAddress address) {
         return address instanceof Inet6Address && address.isLinkLocalAddress();
     }
 
@@ -178,14 +179,14 @@ final class OwnAddress {
     /// @param addresses the addresses of this machine, without loopback addresses
     static String chooseExternalAddress(List<InetAddress> addresses) {
         return addresses.stream()
-                .filter(address -> !needsScope(address))
+                .filter(address -> !needsScopeId(address))
                 .min(Comparator.comparing(address -> address instanceof Inet6Address))
-                .map(address -> withoutScope(address.getHostAddress()))
+                .map(address -> withoutScopeId(address.getHostAddress()))
                 .orElse("127.0.0.1");
     }
 
     /// Java appends the name of the interface: `2001:db8::1%eth0`.
-    private static String withoutScope(String address) {
+    private static String withoutScopeId(String address) {
         int scope = address.indexOf('%');
         return scope < 0 ? address : address.substring(0, scope);
     }

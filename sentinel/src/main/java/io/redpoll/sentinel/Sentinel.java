@@ -94,18 +94,18 @@ public final class Sentinel implements AutoCloseable {
         log.configure(config.directives().config().subscribe(ProcessConfig::of, log::configure));
         var events = new Events(log);
         monitoringPort = openMonitoringPort(config.metrics(), loopWatch, log);
-        var id = Identity.of(config.directory(), config.id());
+        var id = Identity.loadOrCreate(config.directory(), config.sentinelId());
         var logins = new ConfiguredLogins(config);
-        fileUpdates = new FileUpdates(config.file(), id, events);
-        var assigned = AssignedGroup.read(config.directory());
+        fileUpdates = new FileUpdates(config.configRewrite(), id, events);
+        var assigned = AssignedGroup.loadFrom(config.directory());
         HostAndPort self;
         InitialGroup initial;
         if (assigned == null) {
-            self = OwnAddress.of(config);
-            initial = InitialGroup.of(config, self);
+            self = OwnAddress.resolve(config);
+            initial = InitialGroup.fromConfig(config, self);
         } else {
             var group = assigned.withConfiguredAddresses(config);
-            self = group.self();
+            self = group.ownAddress();
             initial = prepareAssignedGroup(group, config, log, events);
         }
         log.notice("Sentinel ID is " + id);
@@ -120,9 +120,9 @@ public final class Sentinel implements AutoCloseable {
                 initial,
                 config.raftTiming(),
                 events,
-                proposals::propose);
+                proposals::proposeConfiguredMasters);
         if (restartToJoinGroup != null) {
-            controlPlane.attachmentService().onRelease(request -> {
+            controlPlane.attachmentService().setReleaseHandler(request -> {
                 var next = ownAddressFor(config, request);
                 restartToJoinGroup.accept(next);
                 return next;
@@ -131,7 +131,7 @@ public final class Sentinel implements AutoCloseable {
         controlPlane.group().addListener(logins);
         try {
             respServer = new SentinelRespServer(
-                    config, controlPlane, peerServer, tls, events, loopWatch, Sentinel::beginExit);
+                    config, controlPlane, peerServer, tls, events, loopWatch, Sentinel::exitInBackground);
         } catch (IOException wrong) {
             controlPlane.close();
             throw wrong;
@@ -141,14 +141,14 @@ public final class Sentinel implements AutoCloseable {
                 .name("known replicas")
                 .start(new KnownReplicas(config.knownReplicas(), controlPlane, events));
         try {
-            controlPlane.prepare();
+            controlPlane.loadOrCreateGroup();
             respServer.listen();
         } catch (IOException failed) {
             close();
             throw failed;
         }
         controlPlane.start();
-        loopWatch.addLoops(List.of(controlPlane.channels().loop()));
+        loopWatch.addLoops(List.of(controlPlane.channels().probeLoop()));
         if (monitoringPort != null) {
             monitoringPort.monitorStartedSentinel(controlPlane, respServer);
         }
@@ -156,17 +156,18 @@ public final class Sentinel implements AutoCloseable {
     }
 
     /// Exits on another thread, because the shutdown hook waits for the event loop that runs SHUTDOWN.
-    private static void beginExit() {
+    private static void exitInBackground() {
         Thread.ofVirtual().name("shutdown").start(() -> System.exit(0));
     }
 
     private InitialGroup prepareAssignedGroup(
             AssignedGroup group, SentinelConfig config, SentinelLog log, Events events) throws IOException {
         if (config.announceHost() == null
-                && !OwnAddress.isThisMachine(group.self().host())) {
-            log.warning("The other sentinels know this one as " + group.self() + ", which is not an address of this"
-                    + " machine. If the address has changed, set sentinel announce-ip to the new one, or better to"
-                    + " a permanent host name, and sentinel peers to the addresses of all sentinels");
+                && !OwnAddress.isThisMachine(group.ownAddress().host())) {
+            log.warning(
+                    "The other sentinels know this one as " + group.ownAddress() + ", which is not an address of this"
+                            + " machine. If the address has changed, set sentinel announce-ip to the new one, or better to"
+                            + " a permanent host name, and sentinel peers to the addresses of all sentinels");
         }
         group.deleteFormerGroupData(config.directory());
         return InitialGroup.withListedMembers(
@@ -181,7 +182,7 @@ public final class Sentinel implements AutoCloseable {
                 .map(peer -> Peer.of(peer).address())
                 .toList();
         try {
-            return OwnAddress.of(config, request.getAskedHost(), others);
+            return OwnAddress.resolve(config, request.getAskedHost(), others);
         } catch (SocketException noNetworks) {
             throw new UncheckedIOException(noNetworks);
         }

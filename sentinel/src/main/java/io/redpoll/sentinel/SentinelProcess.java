@@ -17,7 +17,7 @@ final class SentinelProcess implements AutoCloseable {
 
     private final SentinelConfig config;
     private final SentinelLog log;
-    private final LoopWatch loopWatch;
+    private final LoopWatch eventLoopWatchdog;
 
     /// Null while the sentinel starts.
     private @Nullable Sentinel sentinel;
@@ -25,15 +25,15 @@ final class SentinelProcess implements AutoCloseable {
     private boolean isRestarting;
     private volatile int exitStatus;
 
-    SentinelProcess(SentinelConfig config, SentinelLog log, LoopWatch loopWatch) {
+    SentinelProcess(SentinelConfig config, SentinelLog log, LoopWatch eventLoopWatchdog) {
         this.config = config;
         this.log = log;
-        this.loopWatch = loopWatch;
+        this.eventLoopWatchdog = eventLoopWatchdog;
     }
 
     /// Starts the sentinel, and returns when it serves clients.
     void start() throws IOException, InterruptedException {
-        var started = new Sentinel(config, log, loopWatch, this::restartToJoinGroup);
+        var started = new Sentinel(config, log, eventLoopWatchdog, this::restartToJoinGroup);
         synchronized (this) {
             sentinel = started;
             notifyAll();

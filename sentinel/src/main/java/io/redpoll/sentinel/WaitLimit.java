@@ -17,7 +17,7 @@ interface WaitLimit {
     void throwIfExceeded() throws IOException, InterruptedException;
 
     /// A limit that begins now.
-    static WaitLimit of(Duration timeout) {
+    static WaitLimit startingNow(Duration timeout) {
         long beganNs = System.nanoTime();
         return () -> {
             if (Context.current().isCancelled()) {

@@ -46,7 +46,7 @@ class AssignedGroupTest {
     @Test
     void waitingSentinelUsesItsCurrentAddress() throws Exception {
         AssignedGroup.clearAssignment(directory, FORMER);
-        var waiting = Objects.requireNonNull(AssignedGroup.read(directory)).withConfiguredAddresses(config());
+        var waiting = Objects.requireNonNull(AssignedGroup.loadFrom(directory)).withConfiguredAddresses(config());
         assertEquals(new AssignedGroup(PRESENT, List.of()), waiting);
     }
 
@@ -60,12 +60,12 @@ class AssignedGroupTest {
     void unparsableAddressIsNotSaved() throws Exception {
         whileWaiting((stub, _) -> {
             assertThrows(StatusRuntimeException.class, () -> stub.enter(request("a\nb", 1)));
-            assertNull(AssignedGroup.read(directory));
+            assertNull(AssignedGroup.loadFrom(directory));
         });
     }
 
     @Test
-    void onlyOneOfConcurrentRequestsIsSaved() throws Exception {
+    void onlyOneOfConcurrentJoinRequestsIsSaved() throws Exception {
         whileWaiting((stub, assigned) -> {
             var accepted = new ConcurrentLinkedQueue<HostAndPort>();
             try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
@@ -78,8 +78,8 @@ class AssignedGroupTest {
                 }
             }
 
-            assertEquals(assigned.get(), AssignedGroup.read(directory));
-            assertTrue(assigned.get().others().containsAll(accepted), accepted.toString());
+            assertEquals(assigned.get(), AssignedGroup.loadFrom(directory));
+            assertTrue(assigned.get().otherMembers().containsAll(accepted), accepted.toString());
         });
     }
 

@@ -43,17 +43,17 @@ class ChannelLimitsTest {
     @Test
     void invalidHostIsTreatedLikeAnUnknownHost() {
         for (var host : List.of("", "a b", "[", "a_?b", "a_ %", "a\nb")) {
-            assertFalse(channels.sentinel(host, 1).isShutdown());
+            assertFalse(channels.channelToSentinel(host, 1).isShutdown());
         }
     }
 
     @Test
     void channelsToAddressesOutsideTheStateAreClosed() {
-        channels.keepChannelsOf(this::state, 10);
-        var ofMaster = channels.sentinel(master.host(), master.port());
-        var ofStranger = channels.sentinel("stranger", 1);
+        channels.keepChannelsOfKnownPeers(this::state, 10);
+        var ofMaster = channels.channelToSentinel(master.host(), master.port());
+        var ofStranger = channels.channelToSentinel("stranger", 1);
         for (int i = 0; i < 100; i++) {
-            channels.sentinel("stranger" + i, 1);
+            channels.channelToSentinel("stranger" + i, 1);
         }
         assertTrue(ofStranger.isShutdown());
         assertFalse(ofMaster.isShutdown());
@@ -61,7 +61,7 @@ class ChannelLimitsTest {
 
     /// gRPC would keep the connection of an idle channel for 5 seconds, but not after a shutdown.
     @Test
-    void deniedCheckEndsItsChannelAndTheNextCheckGetsANewOne() throws Exception {
+    void deniedCheckClosesItsChannelAndNextCheckOpensANewOne() throws Exception {
         try (var port = new PeerPort(master)) {
             port.server().offerServices(new PeersGrpc.PeersImplBase() {
                 @Override
@@ -91,9 +91,9 @@ class ChannelLimitsTest {
                 }
             });
             for (int i = 0; i < 3; i++) {
-                var channel = channels.sentinel(master.host(), master.port());
+                var channel = channels.channelToSentinel(master.host(), master.port());
                 assertFalse(channel.isShutdown());
-                channels.loop().execute(probe::sendRequest);
+                channels.probeLoop().execute(probe::sendRequest);
                 assertTrue(breaks.tryAcquire(30, TimeUnit.SECONDS));
                 assertTrue(channel.awaitTermination(4, TimeUnit.SECONDS));
             }

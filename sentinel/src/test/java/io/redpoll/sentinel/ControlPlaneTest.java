@@ -187,7 +187,7 @@ class ControlPlaneTest {
     }
 
     @Test
-    void mapIsAdoptedAlthoughAnUnusableOneWasOfferedFirst() throws Exception {
+    void validMapIsAdoptedAfterAnUnusableOneWasOffered() throws Exception {
         var unreachable = FakeNode.entry(9, 1);
         var updates = watch(Announcement.newBuilder().setNode(unreachable).setMap(mapOfOnly(unreachable)));
         Await.until("the announcement is read", () -> !updates.isEmpty());
@@ -226,7 +226,7 @@ class ControlPlaneTest {
         var channel = sentinels
                 .get(0)
                 .channels()
-                .sentinel("127.0.0.1", sentinels.members.get(0).port());
+                .channelToSentinel("127.0.0.1", sentinels.members.get(0).port());
         var node = ControlGrpc.newStub(channel).watch(new StreamObserver<>() {
             @Override
             public void onNext(MapUpdate update) {
@@ -245,7 +245,7 @@ class ControlPlaneTest {
 
     @Test
     @Needs(TIME)
-    void everythingRestartsWithTheSameMap() throws Exception {
+    void clusterKeepsItsMapAfterAllProcessesRestart() throws Exception {
         var nodes = sentinels.createCluster();
         Await.until(
                 "first masters", () -> nodes.get(0).isMaster() && nodes.get(1).isMaster());

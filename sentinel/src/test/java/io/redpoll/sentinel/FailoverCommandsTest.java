@@ -57,7 +57,7 @@ class FailoverCommandsTest {
     @ParameterizedTest
     @ValueSource(booleans = {true, false})
     @Rotates
-    void nodeThatHasCopiedAnotherMasterGetsItsOwnDataAgain(boolean isMaster) throws Exception {
+    void nodeResyncsWithItsMasterAfterReplicatingAnother(boolean isMaster) throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
         int other = all.node("");
@@ -107,7 +107,7 @@ class FailoverCommandsTest {
 
     @Test
     @Needs(TIME)
-    void replicaGetsAllDataOfAnotherMasterThatTheSameSentinelHasAppointed() throws Exception {
+    void replicaFullySyncsWithAnotherMasterOfTheSameSentinel() throws Exception {
         int first = all.replicaOf(1, "");
         int second = all.replicaOf(1, "");
         ask(first, "REPLICAOF 127.0.0.1 " + all.replicaOf(first, ""));
@@ -125,7 +125,7 @@ class FailoverCommandsTest {
     }
 
     @Test
-    void snapshotFromAFormerShardHasNoPositionThatCouldWinAnElection() throws Exception {
+    void snapshotFromAFormerShardCannotWinAnElection() throws Exception {
         int replica = all.replicaOf(all.node(""), "");
         int other = all.node("");
         await(replica, "ROLE", "$connected");
@@ -151,7 +151,7 @@ class FailoverCommandsTest {
     /// The last sentinel of three cannot commit anything, like one that misses the Raft log.
     @Test
     @Needs(TIME)
-    void sentinelWithoutItsGroupNamesTheMasterThatTheNodesReport() throws Exception {
+    void isolatedSentinelNamesTheMasterThatTheNodesReport() throws Exception {
         int master = all.node("");
         int replica = all.replicaOf(master, "");
         var sentinels = all.sentinels(3, monitoring(master, 2) + " --sentinel down-after-milliseconds mymaster 1000");
@@ -171,7 +171,7 @@ class FailoverCommandsTest {
     /// A Raft leader notices only after a timeout that it is alone. Its election would stop a master for good.
     @Test
     @Rotates
-    void raftLeaderWithoutItsGroupBeginsNoElection() throws Exception {
+    void isolatedRaftLeaderStartsNoFailoverElection() throws Exception {
         int master = all.node("");
         all.replicaOf(master, "");
         var sentinels = all.sentinels(3, monitoring(master, 2) + " --sentinel election-timeout 2500 3000");

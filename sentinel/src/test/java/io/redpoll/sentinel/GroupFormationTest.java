@@ -89,7 +89,7 @@ class GroupFormationTest {
 
     @Test
     @Rotates
-    void commandsSentToEachSentinelInTurnEndInOneGroup() throws Exception {
+    void sentinelsConfiguredOneByOneFormOneGroup() throws Exception {
         int master = all.node(" --requirepass secret");
         all.replicaOf(master, " --requirepass secret --masterauth secret");
         int placeholder = Ports.take();
@@ -120,7 +120,7 @@ class GroupFormationTest {
 
     @Test
     @Needs(TIME)
-    void knownSentinelIsJoinedWhileTheMasterIsDownAndBothKeepTheirMasters() throws Exception {
+    void knownSentinelsMergeTheirMastersWhileTheMasterIsDown() throws Exception {
         var common = monitoring(Ports.take(), 2);
         int first = Ports.take();
         int second = Ports.take();

@@ -34,7 +34,7 @@ class GroupSearchTest {
         var events = new Events(new SentinelLog(System.out, Clock.systemUTC()));
         try (var channels = TestChannels.anonymous()) {
             var search = new GroupSearch(List.of(new HostAndPort("127.0.0.1", Ports.take(1))), List.of(), channels);
-            return search.awaitGroupOrAllNew(events, false, WaitLimit.of(timeout));
+            return search.awaitGroupOrAllPeersNew(events, false, WaitLimit.startingNow(timeout));
         }
     }
 }

@@ -46,7 +46,7 @@ class MeetOrderTest {
     }
 
     @Test
-    void clusterContinuesIfItsDissolutionIsAbandoned(@TempDir Path directory) throws Exception {
+    void clusterContinuesIfItAbandonsJoiningAnotherCluster(@TempDir Path directory) throws Exception {
         try (var all = new Deployment(directory)) {
             int host = all.node(OPTIONS);
             assertEquals("+OK", ask(all.node(OPTIONS), MEET + host));

@@ -166,7 +166,7 @@ class MonitoredMasterTest {
 
     @Test
     @Needs(TIME)
-    void masterThatBecomesAClusterNodeGetsNoLeaseTermsAndNoHandOver() throws Exception {
+    void masterTurnedClusterNodeGetsNoLeaseAndNoHandOver() throws Exception {
         monitorMasterWithReplica();
         Await.until("the master needs a lease", () -> master.terms.getSuccessorsCount() == 1);
 
@@ -176,7 +176,7 @@ class MonitoredMasterTest {
         var leases = supervisors.leases();
         Await.until(
                 "no terms",
-                () -> leases.terms(sentinels.shard("mymaster"), master.id()).isEmpty());
+                () -> leases.termsFor(sentinels.shard("mymaster"), master.id()).isEmpty());
         var request = HandOverRequest.newBuilder().setNodeId(master.id()).setGoal(HandOverGoal.TO_GO);
         assertEquals(
                 "the master is in cluster mode, use CLUSTER FAILOVER",
@@ -189,7 +189,10 @@ class MonitoredMasterTest {
                 .setName("removed")
                 .setSettings(Settings.newBuilder().setQuorum(1));
 
-        var outcome = sentinels.any().group().propose(ControlEntry.newBuilder().setConfigure(settings));
+        var outcome = sentinels
+                .any()
+                .group()
+                .commitAndAwaitApplied(ControlEntry.newBuilder().setConfigure(settings));
 
         assertEquals("No such master with that name", outcome.getReason());
     }
@@ -210,7 +213,7 @@ class MonitoredMasterTest {
         monitor();
         Await.until("all three vote", () -> {
             var shard = sentinels.shard("mymaster");
-            return shard.strictReplicas() == 1 && shard.voterIds().size() == 3 && shard.isUnrelatedShardId("");
+            return shard.strictReplicaCount() == 1 && shard.voterIds().size() == 3 && shard.isUnrelatedShardId("");
         });
 
         master.suspend();
@@ -262,7 +265,7 @@ class MonitoredMasterTest {
     }
 
     @Test
-    void sentinelThatLosesTheRaftLeadershipDuringAnElectionStillRequiresALease() throws Exception {
+    void leaseIsStillRequiredIfRaftLeaderStepsDownMidElection() throws Exception {
         monitorMasterWithReplica();
         var group = sentinels.get(sentinels.leaderIndex()).group();
         var isFirstRequest = new AtomicBoolean(true);
@@ -318,7 +321,7 @@ class MonitoredMasterTest {
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
     @Needs(TIME)
-    void restartedMasterIsNotElectedWithoutTheReplicasThatItHasRefused(boolean isReplicaMonitored) throws Exception {
+    void restartedMasterIsNotElectedWithoutItsRefusedReplicas(boolean isReplicaMonitored) throws Exception {
         master.write(100);
         replica.becomeStandaloneReplica(master);
         master.awaitElection(replica);
@@ -361,7 +364,7 @@ class MonitoredMasterTest {
     /// master's reply is lost, and now neither node is the master. The old master must win the next election.
     @Test
     @Needs(TIME)
-    void replicaThatMadeItselfTheMasterDoesNotWinTheNextElectionEither() throws Exception {
+    void selfPromotedReplicaDoesNotWinTheNextElection() throws Exception {
         monitorMasterWithReplica();
         master.write(100);
 

@@ -92,7 +92,7 @@ class NodesWithKeysTest {
     /// The old files stand in for a crash before the rewrite that follows a full resynchronization.
     @Test
     @Needs(TIME)
-    void movedReplicaFollowsItsNewMasterWithTheFilesOfItsFormerShard() throws Exception {
+    void movedReplicaFollowsNewMasterDespiteFilesOfItsFormerShard() throws Exception {
         int moved = all.node(options);
         meet(moved);
         await(moved, "CLUSTER REPLICATE " + id(owner), "+OK");
@@ -138,7 +138,7 @@ class NodesWithKeysTest {
 
     @Test
     @Needs(TIME)
-    void rdbFileKeepsItsPositionInAStartWithAnAppendOnlyFile() throws Exception {
+    void rdbPositionIsKeptWhenNodeStartsWithAofEnabled() throws Exception {
         assertEquals("+OK", ask(other, "CLUSTER REPLICATE " + id(owner)));
         await(other, "DBSIZE", ":1");
         all.awaitFirstRewrite(other);

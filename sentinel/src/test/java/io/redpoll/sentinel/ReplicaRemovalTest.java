@@ -42,7 +42,7 @@ class ReplicaRemovalTest {
         second = sentinels.node(3, sentinels.nodePort + 2);
         master.replicateStrictly(master, first, second);
         first.replicateStrictly(first, second);
-        sentinels.configure(ControlState.EVERY_SHARD);
+        sentinels.configure(ControlState.ALL_SHARDS_NAME);
         var shard = NewShard.newBuilder()
                 .setMaster(master.entry())
                 .addReplicas(first.entry())

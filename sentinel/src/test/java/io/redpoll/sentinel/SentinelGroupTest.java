@@ -63,7 +63,8 @@ class SentinelGroupTest {
         var other = sentinels.get(2);
         assertThrows(
                 IOException.class,
-                () -> other.group().propose(ControlEntry.newBuilder().setPart("nobody")),
+                () -> other.group()
+                        .commitAndAwaitApplied(ControlEntry.newBuilder().setPart("nobody")),
                 "one vote of three is no majority");
 
         sentinels.start(1);
@@ -177,7 +178,7 @@ class SentinelGroupTest {
                 "two of three go on",
                 () -> sentinels.all().stream()
                         .anyMatch(sentinel -> sentinel.group().isLeader()));
-        sentinels.configure(ControlState.EVERY_SHARD);
+        sentinels.configure(ControlState.ALL_SHARDS_NAME);
     }
 
     /// Waits until every sentinel knows the addresses of all members.

@@ -76,7 +76,7 @@ class SentinelLimitsTest {
     /// The client's timeout ends the test if the work is the product of the arguments and the size of all users.
     @Test
     @Rotates
-    void manyArgumentsDoNotRepeatTheWorkForAllUsers() throws IOException {
+    void costOfACommandIsNotArgumentsTimesUsers() throws IOException {
         var names = new StringBuilder();
         for (int i = 0; i < 1_900; i++) {
             assertEquals("+OK", client.ask("ACL SETUSER u" + i));
@@ -91,7 +91,7 @@ class SentinelLimitsTest {
     }
 
     @Test
-    void patternsAreLimitedButCanBeShared() throws IOException {
+    void pubSubPatternLimitCountsASharedPatternOnce() throws IOException {
         var pattern = "x".repeat(10_000);
         try (var subscriber = new RespClient(port)) {
             subscriber.ask("PSUBSCRIBE " + pattern);
@@ -134,10 +134,10 @@ class SentinelLimitsTest {
     }
 
     @Test
-    void clusterOfTooManyNodesIsRefusedBeforeTheyAreAsked() {
+    void oversizedClusterIsRefusedBeforeItsNodesAreContacted() {
         var channel = PeerChannels.anonymous().builderFor("127.0.0.1", port).build();
         try {
-            var nodes = Collections.nCopies(StateLimits.PROCESS.nodesMax(), NodeEntry.getDefaultInstance());
+            var nodes = Collections.nCopies(StateLimits.PROCESS_WIDE.nodesMax(), NodeEntry.getDefaultInstance());
             var create =
                     CreateCluster.newBuilder().addShards(NewShard.newBuilder().addAllReplicas(nodes));
             var reply = Await.resultOf(

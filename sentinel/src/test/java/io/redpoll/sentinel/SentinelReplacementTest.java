@@ -165,7 +165,7 @@ class SentinelReplacementTest {
     /// The replica is down by then, so only the survivor knows that it is a voter.
     @Test
     @Rotates
-    void survivorBringsSettingsAndVotersToTheSentinelsThatReplaceAMajority() throws Exception {
+    void survivingSentinelPassesSettingsAndVotersToNewMajority() throws Exception {
         var strict = " --replication-mode strict --appendonly yes";
         int master = all.node(strict);
         int replica = all.replicaOf(master, strict);

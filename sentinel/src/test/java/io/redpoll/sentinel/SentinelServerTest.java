@@ -60,7 +60,7 @@ class SentinelServerTest {
     }
 
     @Test
-    void rulesOfUsersApplyAndChangedUsersAreSaved() throws Exception {
+    void aclRulesApplyAndChangedUsersAreSaved() throws Exception {
         start("""
                 user default on nopass &* -@all +ping +subscribe +sentinel|get-master-addr-by-name
                 user admin on >secret &* +@all -@write

@@ -116,7 +116,7 @@ class ShardRestartTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("restarts")
-    void bothNodesGetTheLastWrite(Restart restart) throws Exception {
+    void bothNodesHaveTheLastWriteAfterARestart(Restart restart) throws Exception {
         startShard(restart);
         writeAndStop(restart);
 

@@ -96,7 +96,7 @@ class SilentMasterTest {
 
     @Test
     @Needs(TIME)
-    void longerLeaseOfTheMasterAlsoCountsAfterAnInterruptedElection() {
+    void longerMasterLeaseIsHonoredAfterAnInterruptedElection() {
         int longerMs = 6 * TestSentinels.DOWN_AFTER_MS;
         var appoint = Appoint.newBuilder()
                 .setShard("shard-1")
@@ -110,7 +110,7 @@ class SilentMasterTest {
                 master.terms = master.terms.toBuilder().setDurationMs(longerMs).build();
                 awaitSeen(master, status -> status.getLeaseMs() == longerMs);
                 var entry = ControlEntry.newBuilder().setAppoint(appoint);
-                assertDoesNotThrow(() -> sentinels.any().group().propose(entry));
+                assertDoesNotThrow(() -> sentinels.any().group().commitAndAwaitApplied(entry));
             }
         });
 
@@ -165,13 +165,13 @@ class SilentMasterTest {
 
     @Test
     @Needs(TIME)
-    void noPromisesAreRequestedUnlessTheElectionCanSucceed() throws Exception {
+    void noVotesAreRequestedUnlessTheElectionCanSucceed() throws Exception {
         long epoch = master.epoch();
         awaitSeen(replica, StatusReply::getCaughtUp);
         sentinels
                 .any()
                 .group()
-                .move(
+                .runGroupMove(
                         () -> { // commits wait meanwhile
                             master.suspend();
                             Await.until("an election", () -> sentinels.count("+try-failover master shard-1") > 0);
@@ -211,7 +211,7 @@ class SilentMasterTest {
     }
 
     @Test
-    void replicaWhoseLinkWasDownForLongDoesNotReplaceACrashedMaster() {
+    void longDisconnectedReplicaDoesNotReplaceACrashedMaster() {
         long epoch = master.epoch();
         master.write(100);
         replica.linkDownMs(TimeUnit.HOURS.toMillis(1));
@@ -236,7 +236,7 @@ class SilentMasterTest {
 
     @Test
     @Needs(TIME)
-    void sentinelInOneOfTwoNodesReplacesOnlyACrashedMaster() throws Exception {
+    void embeddedSentinelOfTwoNodesReplacesOnlyACrashedMaster() throws Exception {
         var control = sentinels.any().controlService();
         for (var change : List.of(
                 Proposal.newBuilder().setForget(ForgetNode.newBuilder().setNodeId(otherReplica.id())),

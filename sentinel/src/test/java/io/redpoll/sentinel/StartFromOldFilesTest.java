@@ -82,7 +82,7 @@ class StartFromOldFilesTest {
     }
 
     @Test
-    void formerMasterWithAnEditedLogFollowsItsSuccessor() throws Exception {
+    void formerMasterWithAnEditedAofFollowsItsSuccessor() throws Exception {
         startPair(WITH_LOG, WITH_LOG);
         startSentinel();
         assertEquals("+OK", ask(all.running().getFirst(), "SENTINEL SET mymaster down-after-milliseconds 500"));
@@ -101,7 +101,7 @@ class StartFromOldFilesTest {
     }
 
     @Test
-    void replicaRefusesAMasterWhoseLogWasSwitchedOff() throws Exception {
+    void replicaRefusesAMasterWhoseAofWasSwitchedOff() throws Exception {
         startPair(WITH_LOG, WITH_LOG + " --replica-on-master-data-loss refuse");
         assertEquals("+OK", ask(master, "CONFIG SET appendonly no"));
         assertEquals("+OK", ask(master, "SET key second"));
@@ -113,7 +113,7 @@ class StartFromOldFilesTest {
     }
 
     @Test
-    void outdatedLogIsNotRewrittenBeforeTheElection() throws Exception {
+    void outdatedAofIsNotRewrittenBeforeTheElection() throws Exception {
         startPair(WITH_LOG, "");
         all.stop(List.of(startSentinel()));
         assertEquals("+OK", ask(master, "CONFIG SET appendonly no"));
@@ -125,7 +125,7 @@ class StartFromOldFilesTest {
     }
 
     @Test
-    void logThatIsSwitchedOnBeforeTheElectionIsWrittenDirectlyAfterIt() throws Exception {
+    void aofEnabledBeforeTheElectionIsWrittenRightAfterIt() throws Exception {
         startPair(WITH_LOG, "");
         int sentinel = startSentinel();
         all.stop(List.of(sentinel));
@@ -140,7 +140,7 @@ class StartFromOldFilesTest {
     }
 
     @Test
-    void logFromAnRdbFileIsNotRewrittenWhileTheMasterIsDown() throws Exception {
+    void aofFromAnRdbFileIsNotRewrittenWhileTheMasterIsDown() throws Exception {
         startPair("", "");
         assertEquals("+OK", ask(replica, "SAVE"));
         all.stopNode(master);
@@ -153,7 +153,7 @@ class StartFromOldFilesTest {
     }
 
     @Test
-    void replicaFollowsItsMasterWithAnOutdatedLogOfOtherData() throws Exception {
+    void replicaFollowsItsMasterDespiteAnOutdatedAofOfOtherData() throws Exception {
         master = all.node(WITH_LOG);
         assertEquals("+OK", ask(master, "SET key first"));
         replica = all.node(WITH_LOG);
@@ -181,7 +181,7 @@ class StartFromOldFilesTest {
     }
 
     @Test
-    void waitBeginsAgainIfTheWholeShardWasDownAgain() throws Exception {
+    void sentinelWaitsForTheMasterAgainAfterASecondShardOutage() throws Exception {
         startPair(WITH_LOG, WITH_LOG);
         failOverAndStopBoth();
         all.startNode(master);

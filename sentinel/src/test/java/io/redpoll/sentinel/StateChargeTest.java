@@ -16,7 +16,7 @@ class StateChargeTest {
     void largeStateUsesHalfOfTheCommandHeapBudget() {
         var large = ControlSnapshot.newBuilder();
         large.getMapBuilder()
-                .addAllNodes(Collections.nCopies(StateLimits.PROCESS.nodesMax(), NodeEntry.getDefaultInstance()));
+                .addAllNodes(Collections.nCopies(StateLimits.PROCESS_WIDE.nodesMax(), NodeEntry.getDefaultInstance()));
         long half = HeapBudget.COMMANDS.bytesMax() / 2;
         try (var charge = new StateCharge()) {
             charge.onApplied(ControlState.empty(), new ControlState(large.build()), ControlEntry.getDefaultInstance());

@@ -103,7 +103,7 @@ final class TestSentinels implements AutoCloseable {
                 TIMING,
                 told,
                 joined -> {});
-        started.startAfterSearch();
+        started.searchForGroupAndStart();
         running.put(index, started);
     }
 
@@ -180,7 +180,7 @@ final class TestSentinels implements AutoCloseable {
                     .addReplicas(nodes.get(i + 2).entry())
                     .addSlots(SlotRange.newBuilder().setFirst(i * 8192).setLast(i * 8192 + 8191)));
         }
-        configure(ControlState.EVERY_SHARD);
+        configure(ControlState.ALL_SHARDS_NAME);
         var reply = any().controlService()
                 .propose(Proposal.newBuilder().setCreate(create).build());
         assertTrue(reply.getAccepted(), reply.getReason());
@@ -210,7 +210,7 @@ final class TestSentinels implements AutoCloseable {
     }
 
     void propose(ControlEntry.Builder entry) throws IOException {
-        var outcome = any().group().propose(entry);
+        var outcome = any().group().commitAndAwaitApplied(entry);
         assertTrue(outcome.getAccepted(), outcome.getReason());
     }
 

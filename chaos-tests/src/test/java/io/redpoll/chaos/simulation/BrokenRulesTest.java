@@ -121,7 +121,7 @@ class BrokenRulesTest {
         assertFound(37, new Interference() {
             @Override
             Shard electing(Shard stored) {
-                var entry = stored.entry().toBuilder().setStrictReplicas(stored.strictReplicas() + 1);
+                var entry = stored.entry().toBuilder().setStrictReplicas(stored.strictReplicaCount() + 1);
                 return new Shard(stored.isStandalone(), entry.build(), stored.nodes(), stored.directives());
             }
         });
@@ -137,7 +137,7 @@ class BrokenRulesTest {
                         ? null
                         : AgreeReply.newBuilder()
                                 .setEpoch(shard.epoch())
-                                .setStrictReplicas(shard.strictReplicas())
+                                .setStrictReplicas(shard.strictReplicaCount())
                                 .addAllHolders(shard.voterIds())
                                 .build();
             }

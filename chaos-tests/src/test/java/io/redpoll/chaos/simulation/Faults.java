@@ -219,7 +219,7 @@ final class Faults {
                 .map(cluster::machine)
                 .filter(other -> other != machine)
                 .toList();
-        boolean isCopied = shard.strictReplicas() > 0
+        boolean isCopied = shard.strictReplicaCount() > 0
                 && shard.entry().getLeavingCount() == 0
                 && !others.isEmpty()
                 && others.stream().allMatch(Faults::hasCopy);

@@ -142,9 +142,10 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
 
     private Verdict verdict(NodeEntry node) {
         var last = seen.get(node.getId());
-        long heardAtNs = Math.max(activeSinceNs, last == null ? 0 : last.askedAtNs());
+        long heardAtNs = Math.max(activeSinceNs, last == null ? 0 : last.requestedAtNs());
         boolean isDown = world.nowNs() - heardAtNs > DOWN_NS;
-        boolean isFresh = last != null && last.askedAtNs() >= actedAtNs && world.nowNs() - last.askedAtNs() < FRESH_NS;
+        boolean isFresh =
+                last != null && last.requestedAtNs() >= actedAtNs && world.nowNs() - last.requestedAtNs() < FRESH_NS;
         return new Verdict(isFresh ? last : null, isDown, isDown);
     }
 
@@ -164,8 +165,8 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
             settle(shard);
         }
         if (diagnosis == Diagnosis.ELECT || diagnosis == Diagnosis.FAIL_OVER || hasWaitTimedOut) {
-            election =
-                    new Election(this, this, EVENTS, world::nowNs, interference.electing(shard), Ballot.Candidacy.OPEN);
+            election = new Election(
+                    this, this, EVENTS, world::nowNs, interference.electing(shard), Ballot.Candidacy.ANY_NODE);
             tickRegularly(election);
         }
     }
@@ -183,7 +184,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     private void tickRegularly(Election running) {
         if (election == running) {
             tickElection();
-            world.after(Election.TICK_NS, () -> tickRegularly(running));
+            world.after(Election.TICK_INTERVAL_NS, () -> tickRegularly(running));
         }
     }
 
@@ -210,7 +211,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
 
     @Override
     public boolean isDown(NodeEntry node, Shard shard) {
-        return verdict(node).isDown();
+        return verdict(node).isSubjectivelyDown();
     }
 
     @Override
@@ -297,13 +298,13 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
         if (last != null && VoterAgreements.needsAgreement(shard, last.status())) {
             afterRandomDelay(() -> call(
                     shard.master(),
-                    process -> process.agree(shard.agreeRequest()),
+                    process -> process.agree(shard.voterAgreementRequest()),
                     reply -> commit(shard, interference.agree(reply, shard))));
         }
     }
 
     private void commit(Shard shard, AgreeReply reply) {
-        afterRandomDelay(() -> cluster.propose(shard.agreementEntry(reply).build(), outcome -> {}));
+        afterRandomDelay(() -> cluster.propose(shard.voterAgreementEntry(reply).build(), outcome -> {}));
     }
 
     private void afterRandomDelay(Runnable step) {
@@ -314,7 +315,7 @@ final class SimulatedSentinel implements Election.Coordinator, Election.Transpor
     /// as down.
     private void replaceLostNodes(Shard shard) {
         for (var node : shard.nodes()) {
-            boolean isDown = verdict(node).isDown();
+            boolean isDown = verdict(node).isSubjectivelyDown();
             var running = cluster.machine(node).process();
             boolean isNew =
                     running != null && shard.node(running.entry().getId()).isEmpty();

@@ -114,7 +114,7 @@ final class Simulation {
     /// Whether there is one master, all nodes are voters, and all have the same journal.
     private boolean hasRecovered() {
         var processes = cluster.machines().stream().map(Machine::process).toList();
-        if (processes.contains(null) || cluster.shard().agreeRequest().getNodesCount() != processes.size()) {
+        if (processes.contains(null) || cluster.shard().voterAgreementRequest().getNodesCount() != processes.size()) {
             return false;
         }
         var running = processes.stream().map(Objects::requireNonNull).toList();

@@ -12,7 +12,7 @@ record VoterChanges(long added, long removed, long electionsDuringChanges, long 
     static final VoterChanges NONE = new VoterChanges(0, 0, 0, 0);
 
     static VoterChanges between(Shard before, Shard after) {
-        if (before.strictReplicas() == 0) {
+        if (before.strictReplicaCount() == 0) {
             return NONE;
         }
         boolean wasChanging = before.entry().getJoiningCount() + before.entry().getLeavingCount() > 0;
@@ -20,7 +20,7 @@ record VoterChanges(long added, long removed, long electionsDuringChanges, long 
                 countOnlyIn(after, before),
                 countOnlyIn(before, after),
                 wasChanging && after.epoch() > before.epoch() ? 1 : 0,
-                after.strictReplicas() == before.strictReplicas() ? 0 : 1);
+                after.strictReplicaCount() == before.strictReplicaCount() ? 0 : 1);
     }
 
     private static long countOnlyIn(Shard one, Shard other) {

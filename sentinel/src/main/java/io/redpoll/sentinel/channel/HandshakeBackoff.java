@@ -19,18 +19,18 @@ import java.util.function.LongSupplier;
 /// them. They share one rate, and each waits for its turn. Connections that end later do not count: a client can
 /// cause that for any node, by monitoring it with a wrong password.
 final class HandshakeBackoff {
-    static final HandshakeBackoff PROCESS = new HandshakeBackoff(System::nanoTime);
+    static final HandshakeBackoff PROCESS_WIDE = new HandshakeBackoff(System::nanoTime);
 
     /// The rate of failures, for all servers together.
     static final long FAILURE_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// So many of them delay nothing.
-    static final int BURST_FAILURES_MAX = 250;
+    static final int FAILURES_WITHOUT_DELAY_MAX = 250;
 
     /// The longest wait.
-    static final long WAIT_NS_MAX = TimeUnit.MINUTES.toNanos(1);
+    static final long BACKOFF_NS_MAX = TimeUnit.MINUTES.toNanos(1);
 
-    private static final int SERVERS_MAX = 4_096;
+    private static final int TRACKED_SERVERS_MAX = 4_096;
 
     private final LongSupplier clockNs;
 
@@ -43,7 +43,7 @@ final class HandshakeBackoff {
 
     HandshakeBackoff(LongSupplier clockNs) {
         this.clockNs = clockNs;
-        latestRetryAtNs = clockNs.getAsLong() - BURST_FAILURES_MAX * FAILURE_INTERVAL_NS;
+        latestRetryAtNs = clockNs.getAsLong() - FAILURES_WITHOUT_DELAY_MAX * FAILURE_INTERVAL_NS;
     }
 
     /// Call this between connecting and the handshake, so that a refused connection is still noticed at once.
@@ -62,11 +62,11 @@ final class HandshakeBackoff {
     /// Notes that a handshake has failed.
     synchronized void recordFailure(SocketAddress server) {
         long nowNs = clockNs.getAsLong();
-        long waitNs =
-                Math.max(latestRetryAtNs - nowNs, -BURST_FAILURES_MAX * FAILURE_INTERVAL_NS) + FAILURE_INTERVAL_NS;
-        latestRetryAtNs = nowNs + Math.min(waitNs, WAIT_NS_MAX);
+        long waitNs = Math.max(latestRetryAtNs - nowNs, -FAILURES_WITHOUT_DELAY_MAX * FAILURE_INTERVAL_NS)
+                + FAILURE_INTERVAL_NS;
+        latestRetryAtNs = nowNs + Math.min(waitNs, BACKOFF_NS_MAX);
         retryAtNsByServer.putLast(server, latestRetryAtNs);
-        if (retryAtNsByServer.size() > SERVERS_MAX) {
+        if (retryAtNsByServer.size() > TRACKED_SERVERS_MAX) {
             retryAtNsByServer.pollFirstEntry();
         }
     }

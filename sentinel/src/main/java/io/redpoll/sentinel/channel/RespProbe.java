@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
 /// Sends the same command periodically over one connection to a node's port for clients.
 final class RespProbe implements Probe {
     private final Bootstrap bootstrap;
-    private final String host;
-    private final int port;
+    private final String nodeHost;
+    private final int nodePort;
     private final TlsContext tls;
     private final Supplier<Directives> directives;
     private final Supplier<byte[]> encodedCommand;
@@ -39,16 +39,16 @@ final class RespProbe implements Probe {
     /// @param replyBytesMax returns the length to which a longer reply is cut
     RespProbe(
             Bootstrap bootstrap,
-            String host,
-            int port,
+            String nodeHost,
+            int nodePort,
             TlsContext tls,
             Supplier<Directives> directives,
             Listener<String> listener,
             Supplier<byte[]> encodedCommand,
             IntSupplier replyBytesMax) {
         this.bootstrap = bootstrap;
-        this.host = host;
-        this.port = port;
+        this.nodeHost = nodeHost;
+        this.nodePort = nodePort;
         this.tls = tls;
         this.directives = directives;
         this.listener = listener;
@@ -90,7 +90,7 @@ final class RespProbe implements Probe {
     private final class Connection extends SimpleChannelInboundHandler<String> {
         private final String user;
         private final String password;
-        private final CompletableFuture<List<InetAddress>> lookup = HostLookups.FOR_KNOWN_HOSTS.lookUp(host);
+        private final CompletableFuture<List<InetAddress>> hostLookup = HostLookups.FOR_KNOWN_HOSTS.lookUp(nodeHost);
         private final ReplyDecoder decoder = new ReplyDecoder(replyBytesMax);
         private @Nullable Channel channel;
         private boolean isAuthenticating;
@@ -105,7 +105,7 @@ final class RespProbe implements Probe {
         }
 
         void start() {
-            var _ = lookup.whenCompleteAsync(
+            var _ = hostLookup.whenCompleteAsync(
                     (addresses, failure) -> {
                         if (failure != null) {
                             onDisconnect(false);
@@ -117,7 +117,7 @@ final class RespProbe implements Probe {
         }
 
         void close() {
-            lookup.cancel(false);
+            hostLookup.cancel(false);
             if (channel != null) {
                 channel.close();
             }
@@ -131,7 +131,7 @@ final class RespProbe implements Probe {
                         protected void initChannel(Channel newChannel) {
                             var encrypted = tls.outgoingContext();
                             if (encrypted != null) {
-                                newChannel.pipeline().addLast(HandshakeBackoff.PROCESS.newHandler());
+                                newChannel.pipeline().addLast(HandshakeBackoff.PROCESS_WIDE.newHandler());
                                 newChannel
                                         .pipeline()
                                         .addLast(new KeyUpdateLimit(), HandshakeLimit.forOutgoingConnection());
@@ -142,14 +142,17 @@ final class RespProbe implements Probe {
                             newChannel.pipeline().addLast(decoder, Connection.this);
                         }
                     })
-                    .connect(address, port)
+                    .connect(address, nodePort)
                     .addListener((ChannelFuture connecting) -> onConnectResult(connecting));
         }
 
         private void onConnectResult(ChannelFuture connecting) {
             if (!connecting.isSuccess()) {
                 // Without a socket, Netty reports the failure on another thread.
-                bootstrap.config().group().execute(() -> onDisconnect(RpcChannels.isRefused(connecting.cause())));
+                bootstrap
+                        .config()
+                        .group()
+                        .execute(() -> onDisconnect(RpcChannels.isConnectionRefused(connecting.cause())));
                 return;
             }
             if (connection != this) {

@@ -66,19 +66,19 @@ public final class RpcChannels implements Probes, AutoCloseable {
     public static final int NON_MEMBER_CONNECTIONS_MAX = 4;
 
     /// How long a closed connection to such a sentinel may take to end.
-    private static final int CLOSE_MS_MAX = 3_000;
+    private static final int CLOSE_TIMEOUT_MS = 3_000;
 
     /// The connection timeout. It is short, because after a network outage a new attempt succeeds at once, while an old
     /// attempt waits for the system to retransmit its SYN.
-    private static final int CONNECT_MS_MAX = 1_000;
+    private static final int CONNECT_TIMEOUT_MS = 1_000;
 
     /// The system closes a connection if the peer's machine does not acknowledge its bytes for this time
     /// (`TCP_USER_TIMEOUT`), for the same reason. The machine of a slow process still acknowledges them,
     /// until its receive buffer is full.
-    private static final int ACKNOWLEDGEMENT_MS_MAX = 1_000;
+    private static final int TCP_USER_TIMEOUT_MS = 1_000;
 
-    private static final int HAND_OVER_REPORT_MS_MAX = 1_000;
-    private static final int LEASE_GRANT_MS_MAX = 5_000;
+    private static final int HAND_OVER_REPORT_TIMEOUT_MS = 1_000;
+    private static final int LEASE_GRANT_TIMEOUT_MS = 5_000;
 
     /// The limit for a node's replies that have no map. A client can make a sentinel monitor any server.
     private static final int REPLY_BYTES_MAX = 16 << 10;
@@ -87,7 +87,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private static final int UNSENT_BYTES_MAX = 1 << 10;
 
     /// How many requests of one node for a lease, and how many for a hand-over, may be in progress.
-    private static final int NODE_REQUESTS_MAX = 8;
+    private static final int PENDING_REQUESTS_PER_NODE_MAX = 8;
 
     /// How many channels to addresses outside the state may stay open even if the state is full.
     private static final int SPARE_CHANNELS_MIN = 64;
@@ -103,69 +103,69 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// otherwise wait for ever.
     private static @Nullable EventLoop sharedLoop;
 
-    private final EventLoop loop = sharedLoop();
-    private final Supplier<SentinelEntry> self;
+    private final EventLoop probeLoop = sharedLoop();
+    private final Supplier<SentinelEntry> ownEntry;
     private final PeerChannels peerChannels;
     private final Logins logins;
     private final TlsContext tls;
     private final Bootstrap respBootstrap = new Bootstrap()
-            .group(loop)
+            .group(probeLoop)
             .channelFactory(FileDescriptors::newSocket)
-            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX)
+            .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
             .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READ_ALLOCATOR)
             .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BUFFER_BYTES)
             .option(ChannelOption.TCP_NODELAY, true);
 
-    private record Open(PeerLogin login, ManagedChannel channel, long usedAtNs) {}
+    private record Open(PeerLogin login, ManagedChannel channel, long lastUsedAtNs) {}
 
     private final Map<String, Open> channelsByAddress = new ConcurrentHashMap<>();
-    private final Semaphore nonMemberPermits = new Semaphore(NON_MEMBER_CONNECTIONS_MAX, true);
+    private final Semaphore nonMemberConnectionPermits = new Semaphore(NON_MEMBER_CONNECTIONS_MAX, true);
 
     /// Limit the requests of all nodes together. They are separate, because hand-overs must not hold up leases.
-    private final Semaphore totalGrantPermits = new Semaphore(StateLimits.PROCESS.nodesMax());
+    private final Semaphore totalLeaseGrantPermits = new Semaphore(StateLimits.PROCESS_WIDE.nodesMax());
 
-    private final Semaphore totalHandOverPermits = new Semaphore(StateLimits.PROCESS.nodesMax());
+    private final Semaphore totalHandOverPermits = new Semaphore(StateLimits.PROCESS_WIDE.nodesMax());
     private volatile Supplier<ControlState> currentState = ControlState::empty;
     private volatile boolean isClosed;
     private volatile int channelsMax = Integer.MAX_VALUE;
-    private volatile @Nullable Leases leases;
+    private volatile @Nullable Leases leaseGrantor;
     private volatile @Nullable Function<HandOverRequest, HandOverReply> handOverHandler;
     private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
-    /// @param self returns the entry with which this sentinel identifies itself to nodes
+    /// @param ownEntry returns the entry with which this sentinel identifies itself to nodes
     /// @param tls the TLS context for all connections
-    public RpcChannels(Supplier<SentinelEntry> self, Logins logins, TlsContext tls) {
+    public RpcChannels(Supplier<SentinelEntry> ownEntry, Logins logins, TlsContext tls) {
         this.tls = tls;
         this.peerChannels =
-                new PeerChannels(logins::forSentinels, tls::outgoingContext).withHostLookups(this::lookupsFor);
+                new PeerChannels(logins::forSentinels, tls::outgoingContext).withHostLookups(this::hostLookupsFor);
         this.logins = logins;
-        this.self = self;
+        this.ownEntry = ownEntry;
         if (Epoll.isAvailable()) {
-            respBootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, ACKNOWLEDGEMENT_MS_MAX);
+            respBootstrap.option(EpollChannelOption.TCP_USER_TIMEOUT, TCP_USER_TIMEOUT_MS);
         }
     }
 
-    private HostLookups lookupsFor(String host) {
+    private HostLookups hostLookupsFor(String host) {
         return currentState.get().hasHost(host) ? HostLookups.FOR_KNOWN_HOSTS : HostLookups.FOR_UNTRUSTED_HOSTS;
     }
 
     /// Sets the state whose nodes and sentinels always keep their channels, and whose names are not strangers.
     ///
     /// @param nodesMax from about this many channels on, other channels are closed
-    public void keepChannelsOf(Supplier<ControlState> current, int nodesMax) {
+    public void keepChannelsOfKnownPeers(Supplier<ControlState> current, int nodesMax) {
         currentState = current;
         channelsMax = nodesMax + SPARE_CHANNELS_MIN;
     }
 
     /// Sets who decides on the write leases of masters.
     public void setLeaseGrantor(Leases grantor) {
-        leases = grantor;
+        leaseGrantor = grantor;
     }
 
     /// Sets what happens if a master asks to be replaced before it stops.
     ///
     /// @param handler called on a thread of its own; may block
-    public void onHandOverRequest(Function<HandOverRequest, HandOverReply> handler) {
+    public void setHandOverHandler(Function<HandOverRequest, HandOverReply> handler) {
         handOverHandler = handler;
     }
 
@@ -180,8 +180,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     /// The thread of all probes.
-    public EventLoop loop() {
-        return loop;
+    public EventLoop probeLoop() {
+        return probeLoop;
     }
 
     /// The shard service of a node of this shard, with a time limit for each call.
@@ -194,7 +194,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// Like [#nodeStub], for a node of the cluster that may be in no shard yet.
     public ShardGrpc.ShardBlockingStub clusterNodeStub(NodeEntry node, int deadlineMs) {
         return ShardGrpc.newBlockingStub(channelTo(node, logins.forClusterNodes()))
-                .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+                .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
@@ -205,13 +205,13 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     public PeersGrpc.PeersBlockingStub peerStub(String host, int port, int deadlineMs) {
-        return PeersGrpc.newBlockingStub(sentinel(host, port))
-                .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+        return PeersGrpc.newBlockingStub(channelToSentinel(host, port))
+                .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
     /// Whether the state has a sentinel with this address.
-    public boolean isMember(String host, int port) {
+    public boolean isKnownSentinel(String host, int port) {
         return currentState.get().sentinels().stream()
                 .anyMatch(other -> other.getHost().equals(host) && other.getPort() == port);
     }
@@ -222,14 +222,14 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// @throws StatusRuntimeException if no sentinel answers there
     public GroupReply askForGroup(String host, int port, GroupRequest request, int deadlineMs) {
         try {
-            if (isMember(host, port)) {
+            if (isKnownSentinel(host, port)) {
                 return askOnNewConnection(host, port, request, deadlineMs);
             }
-            nonMemberPermits.acquire();
+            nonMemberConnectionPermits.acquire();
             try {
                 return askOnNewConnection(host, port, request, deadlineMs);
             } finally {
-                nonMemberPermits.release();
+                nonMemberConnectionPermits.release();
             }
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
@@ -247,29 +247,29 @@ public final class RpcChannels implements Probes, AutoCloseable {
         var channel = openChannel(host, port, peerChannels);
         try {
             return PeersGrpc.newBlockingStub(channel)
-                    .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+                    .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
                     .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS)
                     .group(request);
         } finally {
-            channel.shutdownNow().awaitTermination(CLOSE_MS_MAX, TimeUnit.MILLISECONDS);
+            channel.shutdownNow().awaitTermination(CLOSE_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         }
     }
 
     public ControlGrpc.ControlBlockingStub controlStub(String host, int port, int deadlineMs) {
-        return ControlGrpc.newBlockingStub(sentinel(host, port))
-                .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+        return ControlGrpc.newBlockingStub(channelToSentinel(host, port))
+                .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
                 .withDeadlineAfter(deadlineMs, TimeUnit.MILLISECONDS);
     }
 
     /// The channel to another sentinel. It is closed by this object.
-    public ManagedChannel sentinel(String host, int port) {
+    public ManagedChannel channelToSentinel(String host, int port) {
         return channelTo(host, port, logins.forSentinels());
     }
 
     @Override
     public Probe newStatusProbe(NodeEntry node, Supplier<Shard> shard, Probe.Listener<StatusReply> listener) {
-        var handOverPermits = new Semaphore(NODE_REQUESTS_MAX);
-        var grantPermits = new Semaphore(NODE_REQUESTS_MAX);
+        var handOverPermits = new Semaphore(PENDING_REQUESTS_PER_NODE_MAX);
+        var grantPermits = new Semaphore(PENDING_REQUESTS_PER_NODE_MAX);
         return new RpcProbe<>(
                 () -> channelTo(node, logins.forShard(shard.get())),
                 (channel, replies) -> ShardGrpc.newStub(channel)
@@ -282,12 +282,14 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     @Override
                     public void onReply(StatusReply reply) {
                         if (reply.getAsksForHandOver()) {
-                            runOrDrop(handOverPermits, totalHandOverPermits, () -> handOver(shard, node));
+                            runIfPermitsAvailable(
+                                    handOverPermits, totalHandOverPermits, () -> serveHandOverRequest(shard, node));
                         } else if (reply.hasAsksForLease()) {
                             long fromNs = reply.getAsksForLease().getFromNs(); // the task must not keep the reply
-                            runOrDrop(grantPermits, totalGrantPermits, () -> grantLease(shard, node, fromNs));
+                            runIfPermitsAvailable(
+                                    grantPermits, totalLeaseGrantPermits, () -> grantLease(shard, node, fromNs));
                         } else {
-                            listener.onReply(withLoginAdvice(StatusTrimming.trimmed(reply), shard.get()));
+                            listener.onReply(withLoginHintInRefusal(StatusTrimming.trimmed(reply), shard.get()));
                         }
                     }
 
@@ -303,7 +305,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 });
     }
 
-    private void runOrDrop(Semaphore nodePermits, Semaphore totalPermits, Runnable request) {
+    private void runIfPermitsAvailable(Semaphore nodePermits, Semaphore totalPermits, Runnable request) {
         if (!nodePermits.tryAcquire()) {
             return;
         }
@@ -322,27 +324,28 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private StatusRequest statusRequest(Shard shard, NodeEntry node) {
-        var request = StatusRequest.newBuilder().setSentinel(self.get());
-        var grantor = leases;
+        var request = StatusRequest.newBuilder().setSentinel(ownEntry.get());
+        var grantor = leaseGrantor;
         if (grantor != null) {
-            grantor.terms(shard, node.getId()).ifPresent(request::setLeaseTerms);
+            grantor.termsFor(shard, node.getId()).ifPresent(request::setLeaseTerms);
         }
         return request.build();
     }
 
     private void grantLease(Supplier<Shard> shard, NodeEntry master, long fromNs) {
-        var grantor = leases;
+        var grantor = leaseGrantor;
         if (grantor != null && grantor.tryGrant(shard.get().name(), master.getId())) {
             try {
                 var request = LeaseRequest.newBuilder().setFromNs(fromNs).build();
-                var ignored = nodeStub(shard.get(), master, LEASE_GRANT_MS_MAX).grantLease(request);
+                var ignored =
+                        nodeStub(shard.get(), master, LEASE_GRANT_TIMEOUT_MS).grantLease(request);
             } catch (StatusRuntimeException unanswered) {
                 // The master asks again.
             }
         }
     }
 
-    private StatusReply withLoginAdvice(StatusReply reply, Shard shard) {
+    private StatusReply withLoginHintInRefusal(StatusReply reply, Shard shard) {
         var refusal = reply.getFailoverRefusal();
         return refusal.isEmpty()
                 ? reply
@@ -354,7 +357,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     /// Takes the shard only after the wait, because nobody is charged for an old state.
-    private void handOver(Supplier<Shard> shard, NodeEntry master) {
+    private void serveHandOverRequest(Supplier<Shard> shard, NodeEntry master) {
         var handler = handOverHandler;
         var request = HandOverRequest.newBuilder().setNodeId(master.getId()).setGoal(HandOverGoal.TO_GO);
         try {
@@ -364,7 +367,8 @@ public final class RpcChannels implements Probes, AutoCloseable {
                             .setReason("the sentinel is starting")
                             .build()
                     : handler.apply(request.build());
-            var ignored = nodeStub(shard.get(), master, HAND_OVER_REPORT_MS_MAX).reportHandOver(outcome);
+            var ignored =
+                    nodeStub(shard.get(), master, HAND_OVER_REPORT_TIMEOUT_MS).reportHandOver(outcome);
         } catch (StatusRuntimeException stopped) {
             // The node waits only for a few seconds, and closes its connections as soon as it has the report.
         }
@@ -373,9 +377,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
     @Override
     public Probe newOpinionsProbe(SentinelEntry sentinel, Probe.Listener<OpinionsReply> listener) {
         return new RpcProbe<>(
-                () -> sentinel(sentinel.getHost(), sentinel.getPort()),
+                () -> channelToSentinel(sentinel.getHost(), sentinel.getPort()),
                 (channel, replies) -> PeersGrpc.newStub(channel)
-                        .withMaxInboundMessageSize(StateLimits.PROCESS.messageBytesMax())
+                        .withMaxInboundMessageSize(StateLimits.PROCESS_WIDE.messageBytesMax())
                         .withOnReadyThreshold(UNSENT_BYTES_MAX)
                         .withExecutor(this::runOnLoop)
                         .opinions(replies),
@@ -422,10 +426,10 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     private void runOnLoop(Runnable task) {
-        if (loop.inEventLoop()) {
+        if (probeLoop.inEventLoop()) {
             task.run();
         } else {
-            loop.execute(task);
+            probeLoop.execute(task);
         }
     }
 
@@ -436,7 +440,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     /// If the login has changed, the former channel completes its calls and closes. A channel that a probe has
     /// shut down is replaced.
     private ManagedChannel channelTo(String host, int port, PeerLogin login) {
-        var address = address(host, port);
+        var address = formatAddress(host, port);
         if (!channelsByAddress.containsKey(address)) {
             closeUnusedIfAtLimit();
         }
@@ -451,8 +455,9 @@ public final class RpcChannels implements Probes, AutoCloseable {
                     if (open != null) {
                         open.channel().shutdown();
                     }
-                    var persistent =
-                            peerChannels.withLogin(login).withHandlerBeforeTls(HandshakeBackoff.PROCESS::newHandler);
+                    var persistent = peerChannels
+                            .withLogin(login)
+                            .withHandlerBeforeTls(HandshakeBackoff.PROCESS_WIDE::newHandler);
                     return new Open(login, openChannel(host, port, persistent), System.nanoTime());
                 })
                 .channel();
@@ -463,7 +468,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
         return channel;
     }
 
-    private static String address(String host, int port) {
+    private static String formatAddress(String host, int port) {
         return lengthCheckedHost(host) + ":" + port;
     }
 
@@ -479,11 +484,11 @@ public final class RpcChannels implements Probes, AutoCloseable {
         var unused = new HashMap<>(channelsByAddress);
         var state = currentState.get();
         for (var shard : state.shards()) {
-            shard.nodes().forEach(node -> unused.remove(address(node.getHost(), node.getPeerPort())));
+            shard.nodes().forEach(node -> unused.remove(formatAddress(node.getHost(), node.getPeerPort())));
         }
-        state.sentinels().forEach(other -> unused.remove(address(other.getHost(), other.getPort())));
+        state.sentinels().forEach(other -> unused.remove(formatAddress(other.getHost(), other.getPort())));
         var oldestFirst = new ArrayList<>(unused.entrySet());
-        oldestFirst.sort(Map.Entry.comparingByValue(Comparator.comparingLong(Open::usedAtNs)));
+        oldestFirst.sort(Map.Entry.comparingByValue(Comparator.comparingLong(Open::lastUsedAtNs)));
         for (var entry : oldestFirst.subList(0, Math.max(0, unused.size() - SPARE_CHANNELS_MIN) / 2)) {
             if (channelsByAddress.remove(entry.getKey(), entry.getValue())) {
                 entry.getValue().channel().shutdown();
@@ -502,12 +507,12 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private ManagedChannel buildChannel(String host, int port, PeerChannels channels) {
         var channel = channels.builderFor(host, port)
                 .executor(executor)
-                .eventLoopGroup(loop)
+                .eventLoopGroup(probeLoop)
                 .flowControlWindow(NettyChannelBuilder.DEFAULT_FLOW_CONTROL_WINDOW)
                 .withOption(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READ_ALLOCATOR)
-                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MS_MAX);
+                .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS);
         if (Epoll.isAvailable()) {
-            channel.withOption(EpollChannelOption.TCP_USER_TIMEOUT, ACKNOWLEDGEMENT_MS_MAX);
+            channel.withOption(EpollChannelOption.TCP_USER_TIMEOUT, TCP_USER_TIMEOUT_MS);
         }
         return channel.build();
     }
@@ -521,7 +526,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     }
 
     /// Whether the connection was refused, because no process listens on the port.
-    static boolean isRefused(@Nullable Throwable failure) {
+    static boolean isConnectionRefused(@Nullable Throwable failure) {
         for (var cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof ConnectException
                     && String.valueOf(cause.getMessage()).contains("refused")) {

@@ -29,7 +29,7 @@ final class RpcProbe<Q, R> implements Probe {
     private final Supplier<Q> requestFactory;
     private final Listener<R> listener;
     private @Nullable Stream stream;
-    private boolean hasWarned;
+    private boolean hasLoggedMisconfiguration;
 
     /// @param currentChannel returns the channel for each request; a new one if the last one is shut down
     /// @param streamOpener opens the stream, whose callbacks run on the event loop
@@ -61,7 +61,8 @@ final class RpcProbe<Q, R> implements Probe {
             open.requestObserver = streamOpener.apply(open.channel, open);
         }
         if (open.requestObserver != null && stream == open) {
-            open.allowedReplies = Math.min(open.allowedReplies + REPLIES_PER_REQUEST_MAX, REPLY_BURST_MAX);
+            open.remainingAllowedReplies =
+                    Math.min(open.remainingAllowedReplies + REPLIES_PER_REQUEST_MAX, REPLY_BURST_MAX);
             open.requestObserver.onNext(requestFactory.get());
         }
     }
@@ -85,8 +86,8 @@ final class RpcProbe<Q, R> implements Probe {
 
     /// Logs a warning once if the configuration is wrong, because only an operator can change that.
     private void warnIfMisconfigured(ManagedChannel channel, Throwable failure) {
-        if (PeerErrors.isMisconfigured(failure) && !hasWarned) {
-            hasWarned = true;
+        if (PeerErrors.isMisconfigured(failure) && !hasLoggedMisconfiguration) {
+            hasLoggedMisconfiguration = true;
             LOG.log(Level.WARNING, "Cannot connect to {0}: {1}", new Object[] {
                 channel.authority(), PeerErrors.describe(failure)
             });
@@ -98,7 +99,7 @@ final class RpcProbe<Q, R> implements Probe {
         private final ManagedChannel channel;
         private @Nullable StreamObserver<Q> requestObserver;
         private @Nullable ClientCallStreamObserver<Q> call;
-        private long allowedReplies;
+        private long remainingAllowedReplies;
 
         Stream(ManagedChannel channel) {
             this.channel = channel;
@@ -114,12 +115,12 @@ final class RpcProbe<Q, R> implements Probe {
             if (stream != this) {
                 return;
             }
-            if (--allowedReplies < 0) {
+            if (--remainingAllowedReplies < 0) {
                 close();
                 listener.onDisconnect(false);
                 return;
             }
-            hasWarned = false;
+            hasLoggedMisconfiguration = false;
             listener.onReply(reply);
         }
 
@@ -135,7 +136,7 @@ final class RpcProbe<Q, R> implements Probe {
                     // The next channel logs in again. An idle one would keep this connection for 5 seconds.
                     channel.shutdown();
                 }
-                listener.onDisconnect(RpcChannels.isRefused(failure));
+                listener.onDisconnect(RpcChannels.isConnectionRefused(failure));
             }
         }
 

@@ -23,7 +23,7 @@ public final class ThrottledClient implements AutoCloseable {
     private static final int REPLY_ELEMENTS_MAX = 16;
 
     /// Small, because a sentinel has two of these connections to each node.
-    private static final RespClient.Buffers BUFFERS = new RespClient.Buffers(1 << 10, 0);
+    private static final RespClient.Buffers SMALL_BUFFERS = new RespClient.Buffers(1 << 10, 0);
 
     private final RespClient client;
 
@@ -39,21 +39,21 @@ public final class ThrottledClient implements AutoCloseable {
             socket.close();
             throw failed;
         }
-        RespClient.Handshake handshake = (connected, _, _) -> handshake(connected, tls, host, port);
+        RespClient.Handshake handshake = (connected, _, _) -> tlsHandshake(connected, tls, host, port);
         client = RespClient.connect(
-                socket, HostLookups.FOR_KNOWN_HOSTS, new HostAndPort(host, port), timeoutMs, handshake, BUFFERS);
+                socket, HostLookups.FOR_KNOWN_HOSTS, new HostAndPort(host, port), timeoutMs, handshake, SMALL_BUFFERS);
     }
 
-    private static OutgoingSocket.Streams handshake(OutgoingSocket connected, TlsContext tls, String host, int port)
+    private static OutgoingSocket.Streams tlsHandshake(OutgoingSocket connected, TlsContext tls, String host, int port)
             throws IOException {
         var server = connected.getRemoteSocketAddress();
-        HandshakeBackoff.PROCESS.throwIfBackingOff(server);
+        HandshakeBackoff.PROCESS_WIDE.throwIfBackingOff(server);
         try {
             var streams = tls.encryptIfConfigured(connected, host, port);
             return new OutgoingSocket.Streams(new Throttled(streams), streams.out(), connected);
         } catch (IOException failed) {
             if (tls.outgoingContext() != null) {
-                HandshakeBackoff.PROCESS.recordFailure(server);
+                HandshakeBackoff.PROCESS_WIDE.recordFailure(server);
             }
             throw failed;
         }

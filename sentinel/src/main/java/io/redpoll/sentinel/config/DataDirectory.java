@@ -40,8 +40,8 @@ public final class DataDirectory implements AutoCloseable {
         var parent = writableParent(config);
         var owner = List.of(
                 Integer.toString(config.mainPort()),
-                Objects.toString(config.file().path(), ""));
-        for (var former : formerDirectories(parent, owner)) {
+                Objects.toString(config.configRewrite().path(), ""));
+        for (var former : findReusableDirectories(parent, owner)) {
             var claimed = tryLock(former, owner);
             if (claimed != null) {
                 return claimed;
@@ -65,7 +65,7 @@ public final class DataDirectory implements AutoCloseable {
         if (Files.isWritable(directory)) {
             return directory;
         }
-        var file = config.file().path();
+        var file = config.configRewrite().path();
         var configDirectory = file == null ? null : file.getParent();
         if (configDirectory == null || !Files.isWritable(configDirectory)) {
             throw new IOException("Cannot write to " + directory + ": set dir to a directory for the sentinel's data");
@@ -74,12 +74,12 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// The directories with the same port or the same file, the best match first.
-    private static List<Path> formerDirectories(Path parent, List<String> owner) throws IOException {
+    private static List<Path> findReusableDirectories(Path parent, List<String> owner) throws IOException {
         record Match(Path path, int score) {}
         var matches = new ArrayList<Match>();
         try (var directories = Files.newDirectoryStream(parent, NAME_PREFIX + "*")) {
             for (var directory : directories) {
-                var former = isTrusted(directory, parent) ? ownerOf(directory) : List.<String>of();
+                var former = isTrusted(directory, parent) ? readOwnerRecord(directory) : List.<String>of();
                 if (former.size() == owner.size()) {
                     int score = (former.getFirst().equals(owner.getFirst()) ? 2 : 0)
                             + (former.getLast().equals(owner.getLast()) ? 1 : 0);
@@ -95,7 +95,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /// The port and the configuration file; empty if the directory has no readable record of them.
-    private static List<String> ownerOf(Path directory) throws IOException {
+    private static List<String> readOwnerRecord(Path directory) throws IOException {
         var file = directory.resolve(OWNER_FILE_NAME);
         return Files.isReadable(file) ? Files.readAllLines(file) : List.of();
     }
@@ -138,7 +138,7 @@ public final class DataDirectory implements AutoCloseable {
             channel.close();
             return null;
         }
-        if (!ownerOf(directory).equals(owner)) { // a start must succeed on a full disk
+        if (!readOwnerRecord(directory).equals(owner)) { // a start must succeed on a full disk
             var lines = String.join("\n", owner) + "\n";
             DurableFile.write(directory.resolve(OWNER_FILE_NAME), lines.getBytes(StandardCharsets.UTF_8));
             DurableFile.forceDirectoryOf(directory);

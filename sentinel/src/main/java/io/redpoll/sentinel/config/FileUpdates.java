@@ -11,10 +11,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 
 /// Rewrites sentinel.conf in the background whenever the group's state changes.
 public final class FileUpdates implements AutoCloseable {
-    private final SentinelRewrite file;
+    private final SentinelRewrite configRewrite;
     private final String selfId;
     private final Events events;
-    private final ExecutorService writer = Executors.newSingleThreadExecutor(
+    private final ExecutorService writerExecutor = Executors.newSingleThreadExecutor(
             Thread.ofVirtual().name("sentinel.conf").factory());
     private final AtomicBoolean isWriteScheduled = new AtomicBoolean();
 
@@ -22,8 +22,8 @@ public final class FileUpdates implements AutoCloseable {
     private boolean hasLastWriteFailed;
 
     /// @param selfId the id of this sentinel
-    public FileUpdates(SentinelRewrite file, String selfId, Events events) {
-        this.file = file;
+    public FileUpdates(SentinelRewrite configRewrite, String selfId, Events events) {
+        this.configRewrite = configRewrite;
         this.selfId = selfId;
         this.events = events;
     }
@@ -31,12 +31,12 @@ public final class FileUpdates implements AutoCloseable {
     /// Begins to follow a group. Call it after the group has got the content of the file, which would otherwise be
     /// overwritten.
     public void listenTo(ControlGroup group) {
-        if (file.path() == null) {
+        if (configRewrite.path() == null) {
             return;
         }
         group.addListener((before, after, entry) -> {
             if (entry.hasUnmonitor()) {
-                file.removeMaster(entry.getUnmonitor().getName());
+                configRewrite.removeMaster(entry.getUnmonitor().getName());
             }
             scheduleRewrite(group);
         });
@@ -45,26 +45,26 @@ public final class FileUpdates implements AutoCloseable {
 
     private void scheduleRewrite(ControlGroup group) {
         synchronized (this) {
-            file.updateMasters(group.state(), selfId);
+            configRewrite.updateMasters(group.state(), selfId);
         }
         try {
             if (!isWriteScheduled.getAndSet(true)) {
-                writer.execute(this::write);
+                writerExecutor.execute(this::rewriteFile);
             }
         } catch (RejectedExecutionException closed) {
             // The group is still applying entries while everything is being closed.
         }
     }
 
-    private void write() {
+    private void rewriteFile() {
         isWriteScheduled.set(false);
         try {
-            file.write();
+            configRewrite.writeFile();
             hasLastWriteFailed = false;
         } catch (IOException e) {
             if (!hasLastWriteFailed) {
-                events.logNotice("Cannot rewrite " + file.path() + ", so it may name a former master. Failovers are not"
-                        + " affected: " + ErrorText.of(e));
+                events.logNotice("Cannot rewrite " + configRewrite.path()
+                        + ", so it may name a former master. Failovers are not" + " affected: " + ErrorText.of(e));
             }
             hasLastWriteFailed = true;
         }
@@ -73,6 +73,6 @@ public final class FileUpdates implements AutoCloseable {
     /// Waits until the last change is written.
     @Override
     public void close() {
-        writer.close();
+        writerExecutor.close();
     }
 }

@@ -29,63 +29,66 @@ public final class LocalSettings {
     private static final String LOGLEVEL = "loglevel";
 
     /// The limit for scripts and renamed commands together. They stay when their master is removed.
-    private static final long LINES_BYTES_MAX = HeapBudget.SCRIPTS.bytesMax() / 4;
+    private static final long SCRIPT_AND_RENAME_BYTES_MAX = HeapBudget.SCRIPTS.bytesMax() / 4;
 
-    private static final Settings SETTINGS = new Settings();
-    private static final Setting<Boolean> RESOLVE_HOSTNAMES = SETTINGS.yesNo("resolve-hostnames", false);
-    private static final Setting<Boolean> ANNOUNCE_HOSTNAMES = SETTINGS.yesNo("announce-hostnames", false);
-    static final Setting<String> ANNOUNCE_IP = SETTINGS.text("announce-ip", "");
-    static final Setting<Integer> ANNOUNCE_PORT = SETTINGS.number("announce-port", 0, 0, 65_535);
-    static final Setting<String> SENTINEL_USER = SETTINGS.text("sentinel-user", "");
-    static final Setting<String> SENTINEL_PASS = SETTINGS.text("sentinel-pass", "");
+    private static final Settings DECLARED_SETTINGS = new Settings();
+    private static final Setting<Boolean> RESOLVE_HOSTNAMES = DECLARED_SETTINGS.yesNo("resolve-hostnames", false);
+    private static final Setting<Boolean> ANNOUNCE_HOSTNAMES = DECLARED_SETTINGS.yesNo("announce-hostnames", false);
+    static final Setting<String> ANNOUNCE_IP = DECLARED_SETTINGS.text("announce-ip", "");
+    static final Setting<Integer> ANNOUNCE_PORT = DECLARED_SETTINGS.number("announce-port", 0, 0, 65_535);
+    static final Setting<String> SENTINEL_USER = DECLARED_SETTINGS.text("sentinel-user", "");
+    static final Setting<String> SENTINEL_PASS = DECLARED_SETTINGS.text("sentinel-pass", "");
 
     /// Only the file can set it.
-    private static final Setting<Boolean> DENY_SCRIPTS_RECONFIG = SETTINGS.yesNo("deny-scripts-reconfig", true);
+    private static final Setting<Boolean> DENY_SCRIPTS_RECONFIG =
+            DECLARED_SETTINGS.yesNo("deny-scripts-reconfig", true);
 
-    private final Config values;
+    private final Config currentValues;
     private final SentinelDirectives directives;
-    private final SentinelRewrite file;
-    private final Map<ScriptKey, String> scripts = new ConcurrentHashMap<>();
+    private final SentinelRewrite configRewrite;
+    private final Map<ScriptKey, String> scriptPaths = new ConcurrentHashMap<>();
 
     /// For each master, the new name of each renamed command, whose name is in upper case.
     private final Map<String, SortedMap<String, String>> renamedCommands = new ConcurrentHashMap<>();
 
-    private record ScriptKey(String master, Script kind) {}
+    private record ScriptKey(String masterName, Script kind) {}
 
     /// @param lines the whole configuration of the process
-    LocalSettings(ConfigLines lines, SentinelDirectives directives, SentinelRewrite file) throws ConfigFileException {
+    LocalSettings(ConfigLines lines, SentinelDirectives directives, SentinelRewrite configRewrite)
+            throws ConfigFileException {
         var own = lines.lines().stream()
                 .filter(line ->
                         line.name().equals("sentinel") && !line.arguments().isEmpty())
                 .map(line -> new ConfigLines.Line(line.location(), line.text(), line.arguments()))
-                .filter(line -> isDirective(line.name()))
+                .filter(line -> isLocalDirective(line.name()))
                 .toList();
-        this.values = Config.of(new ConfigLines(null, own), SETTINGS);
+        this.currentValues = Config.of(new ConfigLines(null, own), DECLARED_SETTINGS);
         this.directives = directives;
-        this.file = file;
+        this.configRewrite = configRewrite;
     }
 
     /// @param name the word after `sentinel`, in lower case
-    static boolean isDirective(String name) {
-        return SETTINGS.declaredSettings().stream()
+    static boolean isLocalDirective(String name) {
+        return DECLARED_SETTINGS.declaredSettings().stream()
                 .anyMatch(setting -> setting.name().equals(name));
     }
 
     <T> T get(Setting<T> setting) {
-        return values.get(setting);
+        return currentValues.get(setting);
     }
 
     /// Whether clients get IP addresses instead of host names. Without `resolve-hostnames`, Redis refuses host names,
     /// and we pass them on.
-    public boolean announcesAddresses() {
+    public boolean announcesIpAddresses() {
         return get(RESOLVE_HOSTNAMES) && !get(ANNOUNCE_HOSTNAMES);
     }
 
     /// The parameters of SENTINEL CONFIG with their values.
     public Map<String, String> parameters() {
         var parameters = new LinkedHashMap<String, String>();
-        SETTINGS.declaredSettings()
-                .forEach(setting -> parameters.put(setting.name(), values.valueAsText(setting.name())));
+        DECLARED_SETTINGS
+                .declaredSettings()
+                .forEach(setting -> parameters.put(setting.name(), currentValues.valueAsText(setting.name())));
         parameters.remove(DENY_SCRIPTS_RECONFIG.name());
         parameters.put(LOGLEVEL, directives.config().valueAsText(LOGLEVEL));
         return parameters;
@@ -103,8 +106,8 @@ public final class LocalSettings {
                         "Invalid value '" + change.getValue() + "' to SENTINEL CONFIG SET '" + change.getKey() + "'");
             }
         }
-        changes.forEach((name, value) ->
-                file.setLine(name.equals(LOGLEVEL) ? List.of(name) : List.of("sentinel", name), List.of(value)));
+        changes.forEach((name, value) -> configRewrite.setLine(
+                name.equals(LOGLEVEL) ? List.of(name) : List.of("sentinel", name), List.of(value)));
     }
 
     private boolean trySet(String name, String value) {
@@ -112,7 +115,8 @@ public final class LocalSettings {
             return false;
         }
         try {
-            (name.equals(LOGLEVEL) ? directives.config() : values).set(List.of(new Config.Assignment(name, value)));
+            (name.equals(LOGLEVEL) ? directives.config() : currentValues)
+                    .set(List.of(new Config.Assignment(name, value)));
             return true;
         } catch (ConfigException invalid) {
             return false;
@@ -141,24 +145,25 @@ public final class LocalSettings {
         }
     }
 
-    /// Sets scripts that have passed [#checkScript], and renames commands. The next rewrite of the file stores them.
+    /// Sets scripts that have passed [#requireScriptMayBeSet], and renames commands. The next rewrite of the file
+    /// stores them.
     ///
     /// @param paths an empty path removes a script
     /// @param newNames a command's own name undoes its renaming
     /// @throws ConfigException if there is no room; nothing is changed then
-    public synchronized void setForMaster(String master, Map<Script, String> paths, Map<String, String> newNames)
-            throws ConfigException {
+    public synchronized void setScriptsAndRenames(
+            String master, Map<Script, String> paths, Map<String, String> newNames) throws ConfigException {
         long addedBytes = renamedCommandBytes(master, newNames);
         for (var path : paths.values()) {
-            addedBytes += path.isEmpty() ? 0 : lineBytes(master, path);
+            addedBytes += path.isEmpty() ? 0 : estimateLineHeapBytes(master, path);
         }
-        if (addedBytes > 0 && usedBytes() + addedBytes > LINES_BYTES_MAX) {
+        if (addedBytes > 0 && usedBytes() + addedBytes > SCRIPT_AND_RENAME_BYTES_MAX) {
             throw new ConfigException("this sentinel has too many scripts and renamed commands");
         }
         paths.forEach((kind, path) -> setScript(master, kind, path));
         if (!newNames.isEmpty()) {
             newNames.forEach((command, newName) -> addRenamedCommand(master, command, newName));
-            file.setLines(
+            configRewrite.setLines(
                     List.of("sentinel", "rename-command", master),
                     renamedCommands.getOrDefault(master, Collections.emptySortedMap()).entrySet().stream()
                             .map(entry -> List.of(entry.getKey(), entry.getValue()))
@@ -171,8 +176,8 @@ public final class LocalSettings {
         for (var names : renamedCommands.entrySet()) {
             bytes += renamedCommandBytes(names.getKey(), names.getValue());
         }
-        for (var script : scripts.entrySet()) {
-            bytes += lineBytes(script.getKey().master(), script.getValue());
+        for (var script : scriptPaths.entrySet()) {
+            bytes += estimateLineHeapBytes(script.getKey().masterName(), script.getValue());
         }
         return bytes;
     }
@@ -180,31 +185,31 @@ public final class LocalSettings {
     private static long renamedCommandBytes(String master, Map<String, String> newNames) {
         return newNames.entrySet().stream()
                 .filter(name -> !name.getKey().equalsIgnoreCase(name.getValue()))
-                .mapToLong(name -> lineBytes(master, name.getKey() + name.getValue()))
+                .mapToLong(name -> estimateLineHeapBytes(master, name.getKey() + name.getValue()))
                 .sum();
     }
 
     /// Estimates the heap for a line of the file, in which a character may take four.
-    private static long lineBytes(String master, String values) {
+    private static long estimateLineHeapBytes(String master, String values) {
         return 256 + 4L * (master.length() + values.length());
     }
 
     /// The path of a master's script, as it was configured. The scripts of `*` apply to masters that have none.
     public Optional<String> scriptPath(String master, Script kind) {
-        return Optional.ofNullable(scripts.get(new ScriptKey(master, kind)))
-                .or(() -> Optional.ofNullable(scripts.get(new ScriptKey(ControlState.EVERY_SHARD, kind))));
+        return Optional.ofNullable(scriptPaths.get(new ScriptKey(master, kind)))
+                .or(() -> Optional.ofNullable(scriptPaths.get(new ScriptKey(ControlState.ALL_SHARDS_NAME, kind))));
     }
 
     /// Takes a script from the configuration.
     void addScript(String master, Script kind, String path) throws ConfigException {
         requireExecutable(kind, path);
-        scripts.put(new ScriptKey(master, kind), path);
+        scriptPaths.put(new ScriptKey(master, kind), path);
     }
 
     /// Checks whether SENTINEL SET may set this script.
     ///
     /// @param path empty to remove the script
-    public void checkScript(Script kind, String path) throws ConfigException {
+    public void requireScriptMayBeSet(Script kind, String path) throws ConfigException {
         if (get(DENY_SCRIPTS_RECONFIG)) {
             throw new ConfigException("Reconfiguration of scripts path is denied for security reasons. Check the"
                     + " deny-scripts-reconfig configuration directive in your Sentinel configuration");
@@ -227,10 +232,11 @@ public final class LocalSettings {
 
     private void setScript(String master, Script kind, String path) {
         if (path.isEmpty()) {
-            scripts.remove(new ScriptKey(master, kind));
+            scriptPaths.remove(new ScriptKey(master, kind));
         } else {
-            scripts.put(new ScriptKey(master, kind), path);
+            scriptPaths.put(new ScriptKey(master, kind), path);
         }
-        file.setLine(List.of("sentinel", kind.directive(), master), path.isEmpty() ? List.of() : List.of(path));
+        configRewrite.setLine(
+                List.of("sentinel", kind.directive(), master), path.isEmpty() ? List.of() : List.of(path));
     }
 }

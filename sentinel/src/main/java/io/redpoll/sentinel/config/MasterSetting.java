@@ -10,37 +10,37 @@ import java.util.Set;
 public enum MasterSetting {
     QUORUM("quorum") {
         @Override
-        void set(Settings.Builder settings, String value) {
+        void parseInto(Settings.Builder settings, String value) {
             settings.setQuorum(parsePositive(value));
         }
     },
     DOWN_AFTER("down-after-milliseconds") {
         @Override
-        void set(Settings.Builder settings, String value) {
+        void parseInto(Settings.Builder settings, String value) {
             settings.setDownAfterMs(parsePositive(value));
         }
     },
     FAILOVER_TIMEOUT("failover-timeout") {
         @Override
-        void set(Settings.Builder settings, String value) {
+        void parseInto(Settings.Builder settings, String value) {
             settings.setFailoverTimeoutMs(parsePositive(value));
         }
     },
     PARALLEL_SYNCS("parallel-syncs") {
         @Override
-        void set(Settings.Builder settings, String value) {
+        void parseInto(Settings.Builder settings, String value) {
             settings.setParallelSyncs(parsePositive(value));
         }
     },
     AUTH_USER("auth-user") {
         @Override
-        void set(Settings.Builder settings, String value) {
+        void parseInto(Settings.Builder settings, String value) {
             settings.setAuthUser(value);
         }
     },
     AUTH_PASS("auth-pass") {
         @Override
-        void set(Settings.Builder settings, String value) {
+        void parseInto(Settings.Builder settings, String value) {
             if (!StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
                 throw new IllegalArgumentException("the state of the sentinels cannot keep these bytes");
             }
@@ -49,7 +49,7 @@ public enum MasterSetting {
     },
     CRASH_DETECTION("crash-detection") {
         @Override
-        void set(Settings.Builder settings, String value) {
+        void parseInto(Settings.Builder settings, String value) {
             settings.setCrashDetection(
                     switch (Ascii.toLowerCase(value)) {
                         case "yes" -> Settings.Choice.YES;
@@ -70,15 +70,15 @@ public enum MasterSetting {
     }
 
     /// @throws IllegalArgumentException if the value is not valid
-    abstract void set(Settings.Builder settings, String value);
+    abstract void parseInto(Settings.Builder settings, String value);
 
     /// The value as it is written in a file; empty if it is not set.
-    String get(Settings settings) {
+    String formatValue(Settings settings) {
         return switch (this) {
-            case QUORUM -> textOrEmpty(settings.getQuorum());
-            case DOWN_AFTER -> textOrEmpty(settings.getDownAfterMs());
-            case FAILOVER_TIMEOUT -> textOrEmpty(settings.getFailoverTimeoutMs());
-            case PARALLEL_SYNCS -> textOrEmpty(settings.getParallelSyncs());
+            case QUORUM -> formatIfSet(settings.getQuorum());
+            case DOWN_AFTER -> formatIfSet(settings.getDownAfterMs());
+            case FAILOVER_TIMEOUT -> formatIfSet(settings.getFailoverTimeoutMs());
+            case PARALLEL_SYNCS -> formatIfSet(settings.getParallelSyncs());
             case AUTH_USER -> settings.getAuthUser();
             case AUTH_PASS -> settings.getAuthPass();
             case CRASH_DETECTION ->
@@ -90,7 +90,7 @@ public enum MasterSetting {
         };
     }
 
-    private static String textOrEmpty(int number) {
+    private static String formatIfSet(int number) {
         return number <= 0 ? "" : Integer.toString(number);
     }
 
@@ -117,7 +117,7 @@ public enum MasterSetting {
     /// @return whether the value was valid
     public boolean setIfValid(Settings.Builder settings, String value) {
         try {
-            set(settings, value);
+            parseInto(settings, value);
             return true;
         } catch (IllegalArgumentException invalid) {
             return false;

@@ -3,7 +3,7 @@ package io.redpoll.sentinel.config;
 /// The size of the cluster that the sentinels create: `sentinel create-cluster`.
 ///
 /// @param replicasPerShard the number of replicas of each master
-public record NewClusterSize(int shards, int replicasPerShard) {
+public record NewClusterSize(int shardCount, int replicasPerShard) {
     static final int SHARDS_MAX = 1_000;
     static final int REPLICAS_MAX = 100;
 

@@ -12,11 +12,11 @@ public enum Script {
     CLIENT_RECONFIG("client-reconfig-script", "Client reconfiguration script");
 
     private final String directive;
-    private final String title;
+    private final String displayName;
 
-    Script(String directive, String title) {
+    Script(String directive, String displayName) {
         this.directive = directive;
-        this.title = title;
+        this.displayName = displayName;
     }
 
     public static Optional<Script> of(String directive) {
@@ -31,6 +31,6 @@ public enum Script {
 
     /// Redis's error for a file that cannot be run.
     String notExecutableMessage() {
-        return title + " seems non existing or non executable";
+        return displayName + " seems non existing or non executable";
     }
 }

@@ -18,25 +18,25 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param directives the directives that nodes have, too
 /// @param localSettings the settings of this sentinel that commands can change
-/// @param file writes changes back to sentinel.conf
+/// @param configRewrite writes changes back to sentinel.conf
 /// @param directory keeps the identity, the group's log and its snapshots: `dir`, or a [DataDirectory] below it
 /// @param peers `sentinel peers`: RESP addresses of all sentinels, with or without this one
 /// @param knownSentinels `sentinel known-sentinel`: the other sentinels of all masters, each once
 /// @param knownReplicas `sentinel known-replica`, by the name of the master
 /// @param raftTiming `sentinel election-timeout`
-/// @param id `sentinel myid`; null to create one at the first start
+/// @param sentinelId `sentinel myid`; null to create one at the first start
 /// @param newClusterSize `sentinel create-cluster`; null if an operator creates the cluster
 /// @param masters the directives of each, in the file's order
 public record SentinelConfig(
         SentinelDirectives directives,
         LocalSettings localSettings,
-        SentinelRewrite file,
+        SentinelRewrite configRewrite,
         Path directory,
         List<HostAndPort> peers,
         List<HostAndPort> knownSentinels,
         Map<String, List<HostAndPort>> knownReplicas,
         RaftTiming raftTiming,
-        @Nullable String id,
+        @Nullable String sentinelId,
         @Nullable NewClusterSize newClusterSize,
         List<MasterDirectives> masters) {
     public SentinelConfig {
@@ -51,13 +51,13 @@ public record SentinelConfig(
         return new SentinelConfig(
                 directives,
                 localSettings,
-                file,
+                configRewrite,
                 data,
                 peers,
                 knownSentinels,
                 knownReplicas,
                 raftTiming,
-                id,
+                sentinelId,
                 newClusterSize,
                 masters);
     }

@@ -23,7 +23,7 @@ public final class SentinelFile {
     private final List<HostAndPort> peers = new ArrayList<>();
     private final List<HostAndPort> knownSentinels = new ArrayList<>();
     private RaftTiming raftTiming = RaftTiming.DEFAULT;
-    private @Nullable String id;
+    private @Nullable String sentinelId;
     private @Nullable NewClusterSize newClusterSize;
     private final Map<String, MasterDirectives> masters = new LinkedHashMap<>();
     private final Map<String, List<HostAndPort>> knownReplicas = new LinkedHashMap<>();
@@ -58,7 +58,7 @@ public final class SentinelFile {
                 knownSentinels.stream().distinct().toList(),
                 knownReplicas,
                 raftTiming,
-                id,
+                sentinelId,
                 newClusterSize,
                 List.copyOf(masters.values()));
     }
@@ -78,23 +78,24 @@ public final class SentinelFile {
             case "monitor" -> addMonitoredMaster(values);
             case "peers" -> addPeers(values);
             case "known-sentinel" -> addKnownSentinel(values);
-            case "known-replica", "known-slave" -> addKnownReplica(requireCount(3, values));
+            case "known-replica", "known-slave" -> addKnownReplica(requireValueCount(3, values));
             case "rename-command" ->
-                local.addRenamedCommand(requireCount(3, values).getFirst(), values.get(1), values.get(2));
+                local.addRenamedCommand(requireValueCount(3, values).getFirst(), values.get(1), values.get(2));
             case "election-timeout" -> raftTiming = parseRaftTiming(values);
             case "create-cluster" -> newClusterSize = parseNewClusterSize(values);
-            case "myid" -> id = requireCount(1, values).getFirst();
+            case "myid" -> sentinelId = requireValueCount(1, values).getFirst();
             case "current-epoch", "config-epoch", "leader-epoch" -> {} // written by Redis; our epochs are on the nodes
             default -> {
                 if (setting.isPresent()) {
                     boolean isForAll = setting.get() == MasterSetting.CRASH_DETECTION && values.size() == 1;
                     applyMasterSetting(
-                            setting.get(), isForAll ? List.of(ControlState.EVERY_SHARD, values.getFirst()) : values);
+                            setting.get(),
+                            isForAll ? List.of(ControlState.ALL_SHARDS_NAME, values.getFirst()) : values);
                 } else if (script.isPresent()) {
-                    local.addScript(requireCount(2, values).getFirst(), script.get(), values.getLast());
+                    local.addScript(requireValueCount(2, values).getFirst(), script.get(), values.getLast());
                 } else if (MasterSetting.isIgnored(directive)) {
                     ignoredDirectives.add("sentinel " + directive);
-                } else if (!LocalSettings.isDirective(directive)) {
+                } else if (!LocalSettings.isLocalDirective(directive)) {
                     throw new ConfigException("Unrecognized sentinel configuration statement.");
                 }
             }
@@ -106,10 +107,10 @@ public final class SentinelFile {
             throw new ConfigException("sentinel monitor needs a name, a host, a port and a quorum");
         }
         var name = values.get(0);
-        if (name.equals(ControlState.EVERY_SHARD)) {
+        if (name.equals(ControlState.ALL_SHARDS_NAME)) {
             throw new ConfigException("'*' stands for every shard of the cluster and cannot be monitored itself");
         }
-        var address = new HostAndPort(values.get(1), port(values.get(2)));
+        var address = new HostAndPort(values.get(1), parsePort(values.get(2)));
         int quorum = Integer.parseInt(values.get(3));
         if (quorum <= 0) {
             throw new ConfigException("Quorum must be 1 or greater.");
@@ -144,7 +145,7 @@ public final class SentinelFile {
     private void addPeers(List<String> values) throws ConfigException {
         for (var value : values) {
             var peer = AddressValues.parse(value);
-            peers.add(new HostAndPort(peer.host(), port(String.valueOf(peer.port()))));
+            peers.add(new HostAndPort(peer.host(), parsePort(String.valueOf(peer.port()))));
         }
     }
 
@@ -155,14 +156,14 @@ public final class SentinelFile {
         }
         // Redis writes port 0 for a sentinel whose address another one has taken.
         if (!values.get(2).equals("0")) {
-            knownSentinels.add(new HostAndPort(values.get(1), port(values.get(2))));
+            knownSentinels.add(new HostAndPort(values.get(1), parsePort(values.get(2))));
         }
     }
 
     private void addKnownReplica(List<String> values) throws ConfigException {
         knownReplicas
                 .computeIfAbsent(values.get(0), name -> new ArrayList<>())
-                .add(new HostAndPort(values.get(1), port(values.get(2))));
+                .add(new HostAndPort(values.get(1), parsePort(values.get(2))));
     }
 
     private static RaftTiming parseRaftTiming(List<String> values) throws ConfigException {
@@ -193,7 +194,7 @@ public final class SentinelFile {
         return new NewClusterSize(shards, replicas);
     }
 
-    private static int port(String text) throws ConfigException {
+    private static int parsePort(String text) throws ConfigException {
         int port = Integer.parseInt(text);
         if (port < 1 || port > PORT_MAX) {
             throw new ConfigException("port must be between 1 and " + PORT_MAX);
@@ -201,7 +202,7 @@ public final class SentinelFile {
         return port;
     }
 
-    private static List<String> requireCount(int count, List<String> values) throws ConfigException {
+    private static List<String> requireValueCount(int count, List<String> values) throws ConfigException {
         if (values.size() != count) {
             throw new ConfigException("wrong number of arguments");
         }

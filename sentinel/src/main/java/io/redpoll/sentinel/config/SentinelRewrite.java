@@ -40,14 +40,14 @@ import org.jspecify.annotations.Nullable;
 /// next start. That must not be taken for an operator's edit. So a comment holds checksums of the written values.
 public final class SentinelRewrite {
     private static final String CHECKSUM_LINE_PREFIX = "# Checksums by which the sentinel recognizes what you edit: ";
-    private static final String SENTINEL = "sentinel";
-    private static final String MONITOR = "monitor";
+    private static final String SENTINEL_KEYWORD = "sentinel";
+    private static final String MONITOR_KEYWORD = "monitor";
 
     /// After removals of this size, those of lines that are not in the file are forgotten.
-    private static final int REMOVALS_BYTES_MAX = 256 << 10;
+    private static final int REMOVAL_RECORD_BYTES_MAX = 256 << 10;
 
     /// The limit for the lines about masters. A rewrite has several copies of the file on the heap.
-    private static final long MASTER_LINE_CHARS_MAX = StateLimits.PROCESS.heapBytes() / 32;
+    private static final long MASTER_LINE_CHARS_MAX = StateLimits.PROCESS_WIDE.heapBytes() / 32;
 
     /// The directives that have several values but are not about a master.
     private static final Set<String> GLOBAL_DIRECTIVES = Set.of("peers", "election-timeout", "create-cluster");
@@ -71,7 +71,7 @@ public final class SentinelRewrite {
         }
 
         /// The name of the user or master, if the line is about one.
-        String name() {
+        String userOrMasterName() {
             return words.getLast();
         }
 
@@ -85,15 +85,15 @@ public final class SentinelRewrite {
     private record Master(Shard shard, Settings settings, List<List<String>> sentinels) {}
 
     private final @Nullable Path path;
-    private final Set<Key> keysSetElsewhere;
+    private final Set<Key> keysSetOutsideFile;
 
     /// The checksums that were in the file at the start.
     private final Set<String> checksumsAtStart;
 
     /// The values for each key that must be written, a list of words for each line.
-    private final Map<Key, List<List<String>>> wantedLines = new LinkedHashMap<>();
+    private final Map<Key, List<List<String>>> pendingLinesByKey = new LinkedHashMap<>();
 
-    /// The masters whose lines must be removed, except for those in [#wantedLines].
+    /// The masters whose lines must be removed, except for those in [#pendingLinesByKey].
     private final Set<String> removedMasters = new HashSet<>();
 
     private final Map<String, List<String>> checksumsByMaster = new LinkedHashMap<>();
@@ -115,8 +115,8 @@ public final class SentinelRewrite {
 
     private final AtomicLong startedWriteCalls = new AtomicLong();
 
-    /// How many calls of [#write()] had begun before the last successful rewrite. Guarded by [#writeLock].
-    private long completedWriteCalls;
+    /// How many calls of [#writeFile()] had begun before the last successful rewrite. Guarded by [#writeLock].
+    private long writeCallsCoveredByLastRewrite;
 
     SentinelRewrite(ConfigLines lines) {
         path = lines.file();
@@ -124,13 +124,13 @@ public final class SentinelRewrite {
             var words = line.words();
             var key = keyOf(words);
             keysInFile.add(key);
-            if (lines.isInMainFile(line) && isAboutMaster(key, key.name())) {
+            if (lines.isInMainFile(line) && isAboutMaster(key, key.userOrMasterName())) {
                 long chars = lineChars(key, List.of(words.subList(key.words().size(), words.size())));
                 charsByKey.merge(key, chars, Long::sum);
                 masterLineChars += chars;
             }
         }
-        keysSetElsewhere = lines.lines().stream()
+        keysSetOutsideFile = lines.lines().stream()
                 .filter(line -> !lines.isInMainFile(line))
                 .map(line -> keyOf(line.words()))
                 .collect(Collectors.toSet());
@@ -156,7 +156,7 @@ public final class SentinelRewrite {
 
     /// The origin of the address in `sentinel monitor`.
     public Origin addressOrigin(String master, HostAndPort address) {
-        return valueOrigin(master, MONITOR, address.host() + " " + address.port());
+        return valueOrigin(master, MONITOR_KEYWORD, address.host() + " " + address.port());
     }
 
     /// The part of a master's configured settings that has this origin.
@@ -166,23 +166,25 @@ public final class SentinelRewrite {
         }
         var part = Settings.newBuilder();
         for (var setting : MasterSetting.values()) {
-            var value = setting.get(master.settings());
+            var value = setting.formatValue(master.settings());
             if (!value.isEmpty() && valueOrigin(master.name(), setting.directive(), value) == origin) {
-                setting.set(part, value);
+                setting.parseInto(part, value);
             }
         }
         return part.build();
     }
 
     private Origin valueOrigin(String master, String directive, String value) {
-        if (checksumsAtStart.isEmpty() || isSetElsewhere(MONITOR, master) || isSetElsewhere(directive, master)) {
+        if (checksumsAtStart.isEmpty()
+                || isSetOutsideFile(MONITOR_KEYWORD, master)
+                || isSetOutsideFile(directive, master)) {
             return Origin.CONFIGURATION;
         }
         return checksumsAtStart.contains(checksum(master, directive, value)) ? Origin.WRITTEN : Origin.EDITED;
     }
 
-    private boolean isSetElsewhere(String directive, String master) {
-        return keysSetElsewhere.contains(Key.of(SENTINEL, directive, master));
+    private boolean isSetOutsideFile(String directive, String master) {
+        return keysSetOutsideFile.contains(Key.of(SENTINEL_KEYWORD, directive, master));
     }
 
     private static String checksum(String master, String directive, String value) {
@@ -191,7 +193,7 @@ public final class SentinelRewrite {
         return Long.toString(sum.getValue(), Character.MAX_RADIX);
     }
 
-    /// Notes the line for a key, for the next [#write()].
+    /// Notes the line for a key, for the next [#writeFile()].
     ///
     /// @param values empty to remove the line
     public synchronized void setLine(List<String> key, List<String> values) {
@@ -200,22 +202,25 @@ public final class SentinelRewrite {
 
     synchronized void setLines(List<String> words, List<List<String>> lines) {
         var key = new Key(words);
-        if (keysSetElsewhere.contains(key)) {
+        if (keysSetOutsideFile.contains(key)) {
             return;
         }
-        var former = wantedLines.put(key, lines);
+        var former = pendingLinesByKey.put(key, lines);
         if (lines.isEmpty() && !lines.equals(former)) {
-            countRemoval(key.name());
+            countRemovalAndPrune(key.userOrMasterName());
         }
     }
 
     /// Keeps the notes from growing if clients add and remove ever new users or masters.
-    private void countRemoval(String name) {
+    private void countRemovalAndPrune(String name) {
         removalRecordBytes += 128 + 2L * name.length();
-        if (removalRecordBytes > REMOVALS_BYTES_MAX) {
+        if (removalRecordBytes > REMOVAL_RECORD_BYTES_MAX) {
             removalRecordBytes = 0;
-            wantedLines.entrySet().removeIf(line -> line.getValue().isEmpty() && !keysInFile.contains(line.getKey()));
-            removedMasters.retainAll(keysInFile.stream().map(Key::name).collect(Collectors.toSet()));
+            pendingLinesByKey
+                    .entrySet()
+                    .removeIf(line -> line.getValue().isEmpty() && !keysInFile.contains(line.getKey()));
+            removedMasters.retainAll(
+                    keysInFile.stream().map(Key::userOrMasterName).collect(Collectors.toSet()));
         }
     }
 
@@ -228,8 +233,8 @@ public final class SentinelRewrite {
         masterLineChars =
                 charsByKey.values().stream().mapToLong(Long::longValue).sum();
         lastMastersByName = Map.of(); // lines that were too long may fit now
-        wantedLines.keySet().removeIf(key -> isAboutMaster(key, master));
-        countRemoval(master);
+        pendingLinesByKey.keySet().removeIf(key -> isAboutMaster(key, master));
+        countRemovalAndPrune(master);
     }
 
     /// Notes the monitored masters as they are now. A master that the state lacks keeps its lines, because the state
@@ -238,14 +243,14 @@ public final class SentinelRewrite {
     /// @param selfId the id of this sentinel
     public synchronized void updateMasters(ControlState state, String selfId) {
         var others = state.sentinels().stream()
-                .filter(other -> !other.getId().equals(selfId) && !other.getInNode() && isPort(other.getPort()))
+                .filter(other -> !other.getId().equals(selfId) && !other.getInNode() && isValidPort(other.getPort()))
                 .map(other -> List.of(other.getHost(), Integer.toString(other.getPort()), other.getId()))
                 .toList();
         var masters = new HashMap<String, Master>();
         for (var shard : state.shards()) {
             var settings = state.settings(shard.name());
             // The settings follow the address in an entry of their own.
-            if (belongsInFile(shard) && settings.getQuorum() > 0 && !isSetElsewhere(MONITOR, shard.name())) {
+            if (belongsInFile(shard) && settings.getQuorum() > 0 && !isSetOutsideFile(MONITOR_KEYWORD, shard.name())) {
                 var master = new Master(shard, settings, others);
                 masters.put(shard.name(), master);
                 if (!master.equals(lastMastersByName.get(shard.name()))) {
@@ -258,11 +263,11 @@ public final class SentinelRewrite {
 
     private static boolean belongsInFile(Shard shard) {
         return shard.isStandalone()
-                && !shard.name().equals(ControlState.EVERY_SHARD)
-                && isPort(shard.master().getPort());
+                && !shard.name().equals(ControlState.ALL_SHARDS_NAME)
+                && isValidPort(shard.master().getPort());
     }
 
-    private static boolean isPort(int port) {
+    private static boolean isValidPort(int port) {
         return port > 0 && port <= StateLimits.PORT_MAX;
     }
 
@@ -270,40 +275,40 @@ public final class SentinelRewrite {
         var name = shard.name();
         var host = shard.master().getHost();
         var port = Integer.toString(shard.master().getPort());
-        var checksums = new ArrayList<>(List.of(checksum(name, MONITOR, host + " " + port)));
+        var checksums = new ArrayList<>(List.of(checksum(name, MONITOR_KEYWORD, host + " " + port)));
         var byDirective = new LinkedHashMap<String, List<List<String>>>();
-        byDirective.put(MONITOR, List.of(List.of(host, port, Integer.toString(settings.getQuorum()))));
+        byDirective.put(MONITOR_KEYWORD, List.of(List.of(host, port, Integer.toString(settings.getQuorum()))));
         for (var setting : MasterSetting.values()) {
-            var value = setting.get(settings);
+            var value = setting.formatValue(settings);
             boolean hasLine = !value.isEmpty() && setting != MasterSetting.QUORUM;
             byDirective.put(setting.directive(), hasLine ? List.of(List.of(value)) : List.of());
-            if (!value.isEmpty() && !isSetElsewhere(setting.directive(), name)) {
+            if (!value.isEmpty() && !isSetOutsideFile(setting.directive(), name)) {
                 checksums.add(checksum(name, setting.directive(), value));
             }
         }
         var replicas = shard.replicas().stream()
-                .filter(replica -> isPort(replica.getPort()))
+                .filter(replica -> isValidPort(replica.getPort()))
                 .map(replica -> List.of(replica.getHost(), Integer.toString(replica.getPort())))
                 .toList();
         byDirective.compute("known-replica", (directive, _) -> linesOrPrevious(directive, name, replicas));
         byDirective.compute("known-sentinel", (directive, _) -> linesOrPrevious(directive, name, sentinels));
-        if (tryReserveChars(name, byDirective)) {
-            byDirective.forEach((directive, lines) -> setLines(List.of(SENTINEL, directive, name), lines));
+        if (tryReserveMasterLineChars(name, byDirective)) {
+            byDirective.forEach((directive, lines) -> setLines(List.of(SENTINEL_KEYWORD, directive, name), lines));
             checksumsByMaster.put(name, checksums);
         }
     }
 
     /// Keeps the present lines until the group has found something, because they are hints for finding it.
     private @Nullable List<List<String>> linesOrPrevious(String directive, String master, List<List<String>> lines) {
-        return lines.isEmpty() ? wantedLines.get(Key.of(SENTINEL, directive, master)) : lines;
+        return lines.isEmpty() ? pendingLinesByKey.get(Key.of(SENTINEL_KEYWORD, directive, master)) : lines;
     }
 
     /// Returns false if the lines of a master do not fit.
-    private boolean tryReserveChars(String master, Map<String, List<List<String>>> byDirective) {
+    private boolean tryReserveMasterLineChars(String master, Map<String, List<List<String>>> byDirective) {
         var needed = new HashMap<Key, Long>();
         long total = masterLineChars;
         for (var directive : byDirective.entrySet()) {
-            var key = Key.of(SENTINEL, directive.getKey(), master);
+            var key = Key.of(SENTINEL_KEYWORD, directive.getKey(), master);
             long chars = lineChars(key, directive.getValue());
             needed.put(key, chars);
             total += chars - charsByKey.getOrDefault(key, 0L);
@@ -322,7 +327,7 @@ public final class SentinelRewrite {
                 .flatMap(List::stream)
                 .mapToLong(SentinelRewrite::writtenLength)
                 .sum();
-        return (32 + writtenLength(key.name())) * Math.max(1, lines.size()) + valueChars;
+        return (32 + writtenLength(key.userOrMasterName())) * Math.max(1, lines.size()) + valueChars;
     }
 
     private static long writtenLength(String word) {
@@ -334,21 +339,21 @@ public final class SentinelRewrite {
     }
 
     /// Replaces the file, unless that would change nothing or there is no file. Concurrent callers share a rewrite.
-    public void write() throws IOException {
+    public void writeFile() throws IOException {
         if (path == null) {
             return;
         }
         long call = startedWriteCalls.incrementAndGet();
         synchronized (writeLock) {
-            if (call > completedWriteCalls) {
+            if (call > writeCallsCoveredByLastRewrite) {
                 long calls = startedWriteCalls.get();
-                rewrite(path);
-                completedWriteCalls = calls;
+                rewriteIfChanged(path);
+                writeCallsCoveredByLastRewrite = calls;
             }
         }
     }
 
-    private void rewrite(Path file) throws IOException {
+    private void rewriteIfChanged(Path file) throws IOException {
         var before = readRegularFile(file);
         var after = rewrittenLines(before);
         if (after.equals(before)) {
@@ -370,12 +375,12 @@ public final class SentinelRewrite {
 
     private synchronized List<String> rewrittenLines(List<String> before) {
         keysInFile.clear();
-        wantedLines.forEach((key, lines) -> {
+        pendingLinesByKey.forEach((key, lines) -> {
             if (!lines.isEmpty()) {
                 keysInFile.add(key);
             }
         });
-        var missing = new LinkedHashMap<>(wantedLines);
+        var missing = new LinkedHashMap<>(pendingLinesByKey);
         var after = new ArrayList<String>();
         for (var line : before) {
             var words = line.strip().startsWith("#") ? null : ConfigWords.split(line);
@@ -391,8 +396,9 @@ public final class SentinelRewrite {
             if (values != null) {
                 boolean isSame = values.equals(List.of(words.subList(key.words().size(), words.size())));
                 after.addAll(isSame ? List.of(line) : formatLines(key, values));
-            } else if (!wantedLines.containsKey(key)
-                    && !(removedMasters.contains(key.name()) && isAboutMaster(key, key.name()))) {
+            } else if (!pendingLinesByKey.containsKey(key)
+                    && !(removedMasters.contains(key.userOrMasterName())
+                            && isAboutMaster(key, key.userOrMasterName()))) {
                 after.add(line);
             }
         }
@@ -419,7 +425,7 @@ public final class SentinelRewrite {
             // An environment variable has the name and the rules in one word.
             return Key.of(name, words.get(1).split(" ", 2)[0]);
         }
-        if (!name.equals(SENTINEL) || words.size() == 1) {
+        if (!name.equals(SENTINEL_KEYWORD) || words.size() == 1) {
             return Key.of(name);
         }
         var directive = Ascii.toLowerCase(words.get(1)).replace("known-slave", "known-replica");
@@ -431,7 +437,7 @@ public final class SentinelRewrite {
     private static boolean isAboutMaster(Key key, String master) {
         var words = key.words();
         return words.size() == 3
-                && key.name().equals(master)
+                && key.userOrMasterName().equals(master)
                 && Script.of(words.get(1)).isEmpty()
                 && !words.get(1).equals("rename-command");
     }

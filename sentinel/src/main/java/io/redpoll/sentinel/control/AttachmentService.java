@@ -45,7 +45,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
     ///
     /// @param handler makes this sentinel leave its group, and returns the address under which it will join the
     ///     next group
-    public void onRelease(Function<ReleaseRequest, HostAndPort> handler) {
+    public void setReleaseHandler(Function<ReleaseRequest, HostAndPort> handler) {
         releaseHandler = handler;
     }
 
@@ -59,10 +59,10 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
                 || StateLimits.describeInvalidField(request).isPresent()
                 || !Peer.isValidAddress(new HostAndPort(request.getAskedHost(), 1))) {
             reply.setRefusal("the request has too many addresses, or an invalid one");
-        } else if (isInUse() && !wasRemovedFromGroup(request)) {
+        } else if (hasClusterOrMonitoredMasters() && !wasRemovedFromGroup(request)) {
             reply.setRefusal("this sentinel watches masters already");
-        } else if (!group.tryCountGroupChange()) {
-            reply.setRefusal(ControlGroup.TOO_MANY_CHANGES);
+        } else if (!group.tryAcquireGroupChangePermit()) {
+            reply.setRefusal(ControlGroup.TOO_MANY_CHANGES_ERROR);
         } else {
             reply.setSelf(toWire(handler.apply(request)));
         }
@@ -70,7 +70,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
         replies.onCompleted();
     }
 
-    private boolean isInUse() {
+    private boolean hasClusterOrMonitoredMasters() {
         var state = group.state();
         return state.map().getNodesCount() > 0 || !state.shards().isEmpty();
     }
@@ -111,7 +111,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
     }
 
     private static GroupPeer toWire(HostAndPort member) {
-        return new Peer("", member).toWire();
+        return new Peer("", member).toGroupPeer();
     }
 
     @Override
@@ -131,7 +131,7 @@ public final class AttachmentService extends AttachmentGrpc.AttachmentImplBase {
             group.keepOnlyMembers(kept);
             for (var former : group.state().sentinels()) {
                 if (!kept.contains(new HostAndPort(former.getHost(), former.getPort()))) {
-                    group.propose(ControlEntry.newBuilder().setPart(former.getId()));
+                    group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(former.getId()));
                 }
             }
         } catch (IOException noAgreement) {

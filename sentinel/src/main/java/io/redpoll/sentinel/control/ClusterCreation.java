@@ -22,22 +22,26 @@ import java.util.concurrent.TimeUnit;
 /// may start in any order and at any time.
 public final class ClusterCreation implements Runnable {
     private static final int REPLY_TIMEOUT_MS = 1_000;
-    private static final long RETRY_MS = 200;
+    private static final long RETRY_DELAY_MS = 200;
     private static final long LOG_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
-    private final NewClusterSize size;
+    private final NewClusterSize clusterSize;
     private final ControlGroup group;
-    private final ControlService control;
+    private final ControlService controlService;
     private final RpcChannels channels;
     private final Events events;
     private String lastLoggedReason = "";
     private long lastLoggedAtNs;
 
     public ClusterCreation(
-            NewClusterSize size, ControlGroup group, ControlService control, RpcChannels channels, Events events) {
-        this.size = size;
+            NewClusterSize clusterSize,
+            ControlGroup group,
+            ControlService controlService,
+            RpcChannels channels,
+            Events events) {
+        this.clusterSize = clusterSize;
         this.group = group;
-        this.control = control;
+        this.controlService = controlService;
         this.channels = channels;
         this.events = events;
     }
@@ -50,7 +54,7 @@ public final class ClusterCreation implements Runnable {
                 if (group.isLeader()) {
                     tryCreateCluster();
                 }
-                Thread.sleep(RETRY_MS);
+                Thread.sleep(RETRY_DELAY_MS);
             }
         } catch (InterruptedException end) {
             // The process is shutting down.
@@ -59,16 +63,17 @@ public final class ClusterCreation implements Runnable {
 
     private void tryCreateCluster() {
         var nodes = collectNewNodes();
-        var shards = new NewShards(size, nodes);
+        var shards = new NewShards(clusterSize, nodes);
         if (!shards.describeMissingNodes().isEmpty()) {
             logWaitReason("waiting for nodes, " + nodes.size() + " are connected: " + shards.describeMissingNodes());
             return;
         }
         try {
-            var reply = control.propose(
+            var reply = controlService.propose(
                     Proposal.newBuilder().setCreate(shards.toCreateRequest()).build());
             if (reply.getAccepted()) {
-                events.logNotice("Created a cluster of " + size.shards() + " shards with " + nodes.size() + " nodes");
+                events.logNotice(
+                        "Created a cluster of " + clusterSize.shardCount() + " shards with " + nodes.size() + " nodes");
             } else {
                 logWaitReason(reply.getReason());
             }
@@ -80,7 +85,7 @@ public final class ClusterCreation implements Runnable {
     /// Collects the new nodes from all sentinels, because each node is connected to only one sentinel.
     private List<NodeEntry> collectNewNodes() {
         var byId = new HashMap<String, NodeEntry>();
-        control.newNodes().forEach(node -> byId.put(node.getId(), node));
+        controlService.newNodes().forEach(node -> byId.put(node.getId(), node));
         for (var member : group.memberAddresses()) {
             if (!member.equals(group.selfAddress())) {
                 try {
@@ -90,7 +95,7 @@ public final class ClusterCreation implements Runnable {
                             .getNodesList()
                             .stream()
                             .filter(UnknownNodes::isWithinSizeLimit)
-                            .limit(Math.max(0, 2 * StateLimits.PROCESS.nodesMax() - byId.size()))
+                            .limit(Math.max(0, 2 * StateLimits.PROCESS_WIDE.nodesMax() - byId.size()))
                             .forEach(node -> byId.put(node.getId(), node));
                 } catch (StatusRuntimeException unanswered) {
                     // The nodes of a sentinel that does not answer will connect to another sentinel.

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 /// otherwise an operator must decide (`cluster-cli adopt`). Safe for any thread.
 final class ClusterMapRecovery {
     private static final int REPLY_TIMEOUT_MS = 1_000;
-    private static final long RETRY_MS = 1_000;
+    private static final long RETRY_DELAY_MS = 1_000;
     private static final int PARALLEL_REQUESTS_MAX = 16;
 
     private final ControlGroup group;
@@ -50,10 +50,10 @@ final class ClusterMapRecovery {
     }
 
     void onMapOffered(Object connection, NodeEntry node, ClusterMap map) {
-        if (!isNeeded()) {
+        if (!isRecoveryNeeded()) {
             return;
         }
-        if (map.getNodesCount() > StateLimits.PROCESS.nodesMax()) {
+        if (map.getNodesCount() > StateLimits.PROCESS_WIDE.nodesMax()) {
             warnIfNewReason("the heap of this sentinel is too small for so many nodes");
             return;
         }
@@ -62,8 +62,8 @@ final class ClusterMapRecovery {
     }
 
     private void startIfNeeded() {
-        if (isNeeded() && !nodesOfferingMap.isEmpty() && isRunning.compareAndSet(false, true)) {
-            Thread.ofVirtual().name("adoption").start(this::run);
+        if (isRecoveryNeeded() && !nodesOfferingMap.isEmpty() && isRunning.compareAndSet(false, true)) {
+            Thread.ofVirtual().name("adoption").start(this::recoverUntilDone);
         }
     }
 
@@ -71,14 +71,14 @@ final class ClusterMapRecovery {
         nodesOfferingMap.remove(connection);
     }
 
-    private boolean isNeeded() {
+    private boolean isRecoveryNeeded() {
         return group.state().map().getNodesCount() == 0;
     }
 
-    private void run() {
+    private void recoverUntilDone() {
         try {
             for (var node : nodesOfferingMap.values()) {
-                if (!isNeeded() || group.isClosed()) {
+                if (!isRecoveryNeeded() || group.isClosed()) {
                     return;
                 }
                 var map = fetchMap(node);
@@ -86,7 +86,7 @@ final class ClusterMapRecovery {
                 if (map.isEmpty() && lastWarning.isEmpty()) {
                     warnIfNewReason("the node at " + node.getHost() + ":" + node.getPeerPort() + " does not answer");
                 }
-                Thread.sleep(RETRY_MS);
+                Thread.sleep(RETRY_DELAY_MS);
             }
         } catch (InterruptedException end) {
             return; // the process is shutting down
@@ -105,7 +105,7 @@ final class ClusterMapRecovery {
                     .forEach(node -> threads.execute(() -> fetchMap(node).ifPresent(maps::add)));
         }
         var newest = maps.newestOr(offeredMap);
-        int agreeing = maps.count(newest);
+        int agreeing = maps.countEqualTo(newest);
         if (agreeing <= newest.getNodesCount() / 2) {
             warnIfNewReason(
                     "only " + agreeing + " of " + newest.getNodesCount() + " nodes have the newest one, version "
@@ -113,13 +113,13 @@ final class ClusterMapRecovery {
             return;
         }
         try {
-            var outcome = group.propose(ControlEntry.newBuilder()
+            var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder()
                     .setProposal(
                             Proposal.newBuilder().setAdopt(AdoptMap.newBuilder().setMap(newest))));
             if (outcome.getAccepted()) {
                 events.logNotice("the sentinels had no cluster map; adopted version " + newest.getVersion() + " from "
                         + agreeing + " of " + newest.getNodesCount() + " nodes");
-            } else if (isNeeded()) {
+            } else if (isRecoveryNeeded()) {
                 warnIfNewReason(outcome.getReason());
             }
         } catch (IOException noAgreement) {
@@ -135,7 +135,7 @@ final class ClusterMapRecovery {
     }
 
     /// The map without fields that change when processes start and stop.
-    private static ClusterMap stableFields(ClusterMap map) {
+    private static ClusterMap withoutVolatileFields(ClusterMap map) {
         var stable = map.toBuilder().clearVersion().clearSentinels();
         stable.getNodesBuilderList().forEach(NodeEntry.Builder::clearFailing);
         return stable.build();
@@ -144,21 +144,21 @@ final class ClusterMapRecovery {
     /// Counts equal maps. Keeps only the newest one, because each node may send another large map.
     private static final class Tally {
         private final List<Integer> checksums = new ArrayList<>();
-        private @Nullable ClusterMap newest;
+        private @Nullable ClusterMap newestMap;
 
         synchronized void add(ClusterMap map) {
-            checksums.add(MapChanges.checksum(stableFields(map)));
-            if (newest == null || map.getVersion() > newest.getVersion()) {
-                newest = map;
+            checksums.add(MapChanges.checksum(withoutVolatileFields(map)));
+            if (newestMap == null || map.getVersion() > newestMap.getVersion()) {
+                newestMap = map;
             }
         }
 
         synchronized ClusterMap newestOr(ClusterMap other) {
-            return newest == null ? other : newest;
+            return newestMap == null ? other : newestMap;
         }
 
-        synchronized int count(ClusterMap map) {
-            return Collections.frequency(checksums, MapChanges.checksum(stableFields(map)));
+        synchronized int countEqualTo(ClusterMap map) {
+            return Collections.frequency(checksums, MapChanges.checksum(withoutVolatileFields(map)));
         }
     }
 
@@ -167,7 +167,7 @@ final class ClusterMapRecovery {
             var status = channels.clusterNodeStub(node, REPLY_TIMEOUT_MS)
                     .status(StatusRequest.newBuilder().setWithMap(true).build());
             boolean isUsable = status.getNodeId().equals(node.getId())
-                    && status.getMap().getNodesCount() <= StateLimits.PROCESS.nodesMax();
+                    && status.getMap().getNodesCount() <= StateLimits.PROCESS_WIDE.nodesMax();
             return isUsable ? Optional.of(status.getMap()) : Optional.empty();
         } catch (StatusRuntimeException unanswered) {
             return Optional.empty();

@@ -37,12 +37,12 @@ import java.util.function.Supplier;
 
 /// The service of every sentinel for nodes and tools. Calls run in virtual threads and may block.
 public final class ControlService extends ControlGrpc.ControlImplBase {
-    private static final int HAND_OVER_MS_MAX = 15_000;
+    private static final int HAND_OVER_TIMEOUT_MS = 15_000;
 
     /// The part of the caller's deadline that is reserved for the reply.
     private static final int REPLY_MARGIN_MS = 200;
 
-    private static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long RETRY_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /// How long a leader that stops waits for the hand-overs that it runs.
     private static final long RESIGN_WAIT_MS_MAX = 3_000;
@@ -133,7 +133,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     }
 
     private void scheduleAddressUpdate(NodeEntry announced) {
-        if (hasMoved(announced) && pendingAddressUpdates.put(announced.getId(), announced) == null) {
+        if (hasChangedAddress(announced) && pendingAddressUpdates.put(announced.getId(), announced) == null) {
             Thread.ofVirtual().start(() -> drainAddressUpdates(announced.getId()));
         }
     }
@@ -155,10 +155,10 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
     private void updateAddress(NodeEntry announced) {
         boolean isFirst = true;
         while (!group.isClosed()
-                && hasMoved(announced)
+                && hasChangedAddress(announced)
                 && (isFirst || unknownNodes.connectedNodes().contains(announced))) {
             try {
-                var outcome = group.propose(ControlEntry.newBuilder()
+                var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder()
                         .setLocate(Locate.newBuilder()
                                 .setNode(announced.toBuilder().setFailing(false))));
                 var result = outcome.getAccepted()
@@ -172,12 +172,12 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                             + " has moved. Waiting for a majority of the sentinels: " + noAgreement.getMessage());
                 }
                 isFirst = false;
-                LockSupport.parkNanos(RETRY_NS);
+                LockSupport.parkNanos(RETRY_DELAY_NS);
             }
         }
     }
 
-    private boolean hasMoved(NodeEntry announced) {
+    private boolean hasChangedAddress(NodeEntry announced) {
         return group.state()
                 .node(announced.getId())
                 .filter(node -> !node.toBuilder().setFailing(false).build().equals(announced))
@@ -227,7 +227,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                         .anyMatch(mark -> mark.getNodeId().equals(node)))
                 .findFirst();
         if (outcome.getAccepted() && leftShard.isPresent()) {
-            return proposalReply(supervisors.voterAgreements().awaitRemoval(leftShard.get(), List.of(node)));
+            return proposalReply(supervisors.voterAgreements().awaitVoterRemoval(leftShard.get(), List.of(node)));
         }
         return ProposalReply.newBuilder()
                 .setAccepted(outcome.getAccepted())
@@ -264,7 +264,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
         }
         var task = supervisors.withResolvedGoal(request);
         var callerDeadline = Context.current().getDeadline();
-        var deadline = Deadline.after(HAND_OVER_MS_MAX, TimeUnit.MILLISECONDS);
+        var deadline = Deadline.after(HAND_OVER_TIMEOUT_MS, TimeUnit.MILLISECONDS);
         deadline = callerDeadline == null
                 ? deadline
                 : deadline.minimum(callerDeadline.offset(-REPLY_MARGIN_MS, TimeUnit.MILLISECONDS));
@@ -276,7 +276,7 @@ public final class ControlService extends ControlGrpc.ControlImplBase {
                     || Thread.currentThread().isInterrupted()) {
                 return reply;
             }
-            LockSupport.parkNanos(RETRY_NS);
+            LockSupport.parkNanos(RETRY_DELAY_NS);
         }
     }
 

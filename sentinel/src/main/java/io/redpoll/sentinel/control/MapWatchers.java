@@ -30,17 +30,17 @@ import org.jspecify.annotations.Nullable;
 /// newest one. A thread of this object sends, so that the Raft log does not wait for many nodes.
 public final class MapWatchers implements StateListener, AutoCloseable {
     /// Nodes turn to another sentinel after a second of silence.
-    private static final long HEARTBEAT_NS = TimeUnit.MILLISECONDS.toNanos(600);
+    private static final long HEARTBEAT_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(600);
 
     /// The pause after a change was sent, for each connected node. If many masters fail at once, a large cluster thus
     /// gets several changes in one message.
-    private static final long PAUSE_NS_PER_NODE = 250_000;
+    private static final long SEND_PAUSE_NS_PER_NODE = 250_000;
 
     /// While the map keeps changing, the pause doubles up to this factor, so that the elections get the processor.
-    private static final int PAUSE_FACTOR_MAX = 8;
+    private static final int SEND_PAUSE_FACTOR_MAX = 8;
 
     /// A node that connects with one of this many last versions gets only the changes since.
-    private static final int RECENT_VERSIONS = 1_000;
+    private static final int RECENT_VERSIONS_MAX = 1_000;
 
     private static final int CACHED_UPDATES_MAX = 8;
 
@@ -55,7 +55,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     private final Semaphore changeSignal = new Semaphore(0);
 
     private final Thread senderThread =
-            Thread.ofPlatform().name("map updates").daemon().unstarted(this::run);
+            Thread.ofPlatform().name("map updates").daemon().unstarted(this::runSendLoop);
     private final AtomicBoolean isStarted = new AtomicBoolean();
     private volatile Version newestVersion = new Version(0, ClusterMap.getDefaultInstance());
     private volatile boolean hasLeftGroup;
@@ -72,38 +72,38 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     public void onApplied(ControlState before, ControlState after, ControlEntry entry) {
         var former = newestVersion;
         if (!former.map.equals(after.map())) {
-            var next = new Version(former.serial + 1, after.map());
+            var next = new Version(former.serialNumber + 1, after.map());
             newestVersion = next;
             former.updatesByFormerSerial.clear();
             recentVersions.addFirst(new SoftReference<>(next));
-            if (next.serial > RECENT_VERSIONS) {
+            if (next.serialNumber > RECENT_VERSIONS_MAX) {
                 recentVersions.removeLast();
             }
             changeSignal.release();
         }
     }
 
-    private void run() {
+    private void runSendLoop() {
         long sentAtNs = System.nanoTime();
         long pauseNs = 0;
         int pauseFactor = 1;
         try {
             while (!isClosed) {
-                for (; pauseNs > HEARTBEAT_NS; pauseNs -= HEARTBEAT_NS) {
-                    TimeUnit.NANOSECONDS.sleep(sentAtNs + HEARTBEAT_NS - System.nanoTime());
+                for (; pauseNs > HEARTBEAT_INTERVAL_NS; pauseNs -= HEARTBEAT_INTERVAL_NS) {
+                    TimeUnit.NANOSECONDS.sleep(sentAtNs + HEARTBEAT_INTERVAL_NS - System.nanoTime());
                     sentAtNs = System.nanoTime();
                     boolean hasRaftLeader = hasLeader.getAsBoolean();
                     watchers.forEach(watcher -> watcher.sendHeartbeat(hasRaftLeader));
                 }
                 TimeUnit.NANOSECONDS.sleep(sentAtNs + pauseNs - System.nanoTime());
-                boolean hasChanged =
-                        changeSignal.tryAcquire(sentAtNs + HEARTBEAT_NS - System.nanoTime(), TimeUnit.NANOSECONDS);
+                boolean hasChanged = changeSignal.tryAcquire(
+                        sentAtNs + HEARTBEAT_INTERVAL_NS - System.nanoTime(), TimeUnit.NANOSECONDS);
                 changeSignal.drainPermits();
                 sentAtNs = System.nanoTime();
                 boolean hasRaftLeader = hasLeader.getAsBoolean();
                 watchers.forEach(watcher -> watcher.sendUpdate(hasRaftLeader));
-                pauseNs = hasChanged ? pauseFactor * PAUSE_NS_PER_NODE * watchers.size() : 0;
-                pauseFactor = hasChanged ? Math.min(PAUSE_FACTOR_MAX, 2 * pauseFactor) : 1;
+                pauseNs = hasChanged ? pauseFactor * SEND_PAUSE_NS_PER_NODE * watchers.size() : 0;
+                pauseFactor = hasChanged ? Math.min(SEND_PAUSE_FACTOR_MAX, 2 * pauseFactor) : 1;
             }
         } catch (InterruptedException closing) {
             // The sentinel is shutting down.
@@ -133,7 +133,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
     /// One version of the map.
     private static final class Version {
         /// Differs for each change, unlike the map's own version, which stays 0 until there is a cluster.
-        final long serial;
+        final long serialNumber;
 
         final ClusterMap map;
 
@@ -142,8 +142,8 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
         private volatile @Nullable Integer checksum;
 
-        Version(long serial, ClusterMap map) {
-            this.serial = serial;
+        Version(long serialNumber, ClusterMap map) {
+            this.serialNumber = serialNumber;
             this.map = map;
         }
 
@@ -160,7 +160,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         }
 
         MapUpdate updateFrom(@Nullable Version former) {
-            if (former != null && former.serial == serial) {
+            if (former != null && former.serialNumber == serialNumber) {
                 return MapUpdate.getDefaultInstance();
             }
             if (former == null || former.map.getNodesCount() == 0) {
@@ -170,7 +170,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
                 updatesByFormerSerial.clear();
             }
             return updatesByFormerSerial.computeIfAbsent(
-                    former.serial,
+                    former.serialNumber,
                     _ -> MapChanges.between(former.map, map)
                             .map(change ->
                                     MapUpdate.newBuilder().setChange(change).build())
@@ -187,10 +187,10 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         private SoftReference<Version> knownVersion = new SoftReference<>(null);
 
         @GuardedBy("this")
-        private boolean isAnnounced;
+        private boolean hasReceivedAnnouncement;
 
         @GuardedBy("this")
-        private boolean hasFirstUpdate;
+        private boolean hasSentFirstUpdate;
 
         @GuardedBy("this")
         private boolean isCallClosed;
@@ -202,10 +202,10 @@ public final class MapWatchers implements StateListener, AutoCloseable {
         /// Begins to send, if this is the node's first announcement.
         void onAnnouncement(Announcement announcement) {
             synchronized (this) {
-                if (isAnnounced || isCallClosed) {
+                if (hasReceivedAnnouncement || isCallClosed) {
                     return;
                 }
-                isAnnounced = true;
+                hasReceivedAnnouncement = true;
                 knownVersion = recentVersions.stream()
                         .flatMap(version -> Stream.ofNullable(version.get()))
                         .filter(version -> version.isKnownTo(announcement))
@@ -231,24 +231,24 @@ public final class MapWatchers implements StateListener, AutoCloseable {
 
         private synchronized boolean isBehind() {
             var version = knownVersion.get();
-            return !hasFirstUpdate || version == null || version.serial != newestVersion.serial;
+            return !hasSentFirstUpdate || version == null || version.serialNumber != newestVersion.serialNumber;
         }
 
         private synchronized void sendUpdate(boolean hasRaftLeader) {
-            if (!isAnnounced || isCallClosed || !call.isReady()) {
+            if (!hasReceivedAnnouncement || isCallClosed || !call.isReady()) {
                 return;
             }
             var version = newestVersion;
             call.onNext(version.updateFrom(knownVersion.get()).toBuilder()
-                    .setSentinelId(hasFirstUpdate ? "" : sentinelId)
+                    .setSentinelId(hasSentFirstUpdate ? "" : sentinelId)
                     .setHasLeader(hasRaftLeader)
                     .build());
             knownVersion = new SoftReference<>(version);
-            hasFirstUpdate = true;
+            hasSentFirstUpdate = true;
         }
 
         private synchronized void sendHeartbeat(boolean hasRaftLeader) {
-            if (hasFirstUpdate && !isCallClosed && call.isReady()) {
+            if (hasSentFirstUpdate && !isCallClosed && call.isReady()) {
                 call.onNext(MapUpdate.newBuilder().setHasLeader(hasRaftLeader).build());
             }
         }

@@ -23,7 +23,7 @@ final class NewNodeCheck {
     private final RpcChannels channels;
 
     /// One permit for each node that is being asked, which takes a thread and a connection.
-    private final Semaphore requestPermits = new Semaphore(StateLimits.PROCESS.nodesMax());
+    private final Semaphore requestPermits = new Semaphore(StateLimits.PROCESS_WIDE.nodesMax());
 
     NewNodeCheck(RpcChannels channels) {
         this.channels = channels;

@@ -19,12 +19,12 @@ import java.util.stream.IntStream;
 final class NewShards {
     private static final int REPORTED_SHARDS_MAX = 10;
 
-    private final NewClusterSize size;
-    private final List<List<NodeEntry>> nodesOfShard;
+    private final NewClusterSize clusterSize;
+    private final List<List<NodeEntry>> nodesByShard;
 
-    NewShards(NewClusterSize size, List<NodeEntry> nodes) {
-        this.size = size;
-        nodesOfShard = IntStream.range(0, size.shards())
+    NewShards(NewClusterSize clusterSize, List<NodeEntry> nodes) {
+        this.clusterSize = clusterSize;
+        nodesByShard = IntStream.range(0, clusterSize.shardCount())
                 .<List<NodeEntry>>mapToObj(shard -> new ArrayList<>())
                 .toList();
         var free = new ArrayList<NodeEntry>();
@@ -33,18 +33,18 @@ final class NewShards {
                 .forEach(node -> {
                     if (!node.hasShard()) {
                         free.add(node);
-                    } else if (node.getShard() >= 0 && node.getShard() < size.shards()) {
-                        nodesOfShard.get(node.getShard()).add(node);
+                    } else if (node.getShard() >= 0 && node.getShard() < clusterSize.shardCount()) {
+                        nodesByShard.get(node.getShard()).add(node);
                     }
                 });
-        for (int count = 1; count <= size.nodesPerShard(); count++) {
-            fill(count, free);
+        for (int count = 1; count <= clusterSize.nodesPerShard(); count++) {
+            addNodeToShardsSmallerThan(count, free);
         }
     }
 
     /// Adds one of the free nodes to each shard that has fewer than `count` nodes.
-    private void fill(int count, List<NodeEntry> freeNodes) {
-        for (var nodes : nodesOfShard) {
+    private void addNodeToShardsSmallerThan(int count, List<NodeEntry> freeNodes) {
+        for (var nodes : nodesByShard) {
             if (nodes.size() < count && !freeNodes.isEmpty()) {
                 var hosts = nodes.stream().map(NodeEntry::getHost).collect(Collectors.toSet());
                 var next = freeNodes.stream()
@@ -59,10 +59,10 @@ final class NewShards {
 
     /// A description of the shards that need more nodes; empty if the cluster can be created.
     String describeMissingNodes() {
-        var lacking = IntStream.range(0, size.shards())
-                .filter(shard -> nodesOfShard.get(shard).size() < size.nodesPerShard())
+        var lacking = IntStream.range(0, clusterSize.shardCount())
+                .filter(shard -> nodesByShard.get(shard).size() < clusterSize.nodesPerShard())
                 .mapToObj(shard -> "shard %d has %d of %d nodes"
-                        .formatted(shard, nodesOfShard.get(shard).size(), size.nodesPerShard()))
+                        .formatted(shard, nodesByShard.get(shard).size(), clusterSize.nodesPerShard()))
                 .toList();
         int named = Math.min(lacking.size(), REPORTED_SHARDS_MAX);
         return String.join(", ", lacking.subList(0, named))
@@ -71,10 +71,10 @@ final class NewShards {
 
     /// Each shard gets the same number of slots.
     CreateCluster toCreateRequest() {
-        var slots = SlotRanges.splitEvenly(size.shards());
+        var slots = SlotRanges.splitEvenly(clusterSize.shardCount());
         var create = CreateCluster.newBuilder();
-        for (int shard = 0; shard < size.shards(); shard++) {
-            var nodes = nodesOfShard.get(shard);
+        for (int shard = 0; shard < clusterSize.shardCount(); shard++) {
+            var nodes = nodesByShard.get(shard);
             create.addShards(NewShard.newBuilder()
                     .setMaster(nodes.getFirst())
                     .addAllReplicas(nodes.subList(1, nodes.size()))

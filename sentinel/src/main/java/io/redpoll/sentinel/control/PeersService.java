@@ -27,15 +27,15 @@ import java.util.function.Supplier;
 
 /// The service for other sentinels. It also works while this sentinel has not found its group yet.
 public final class PeersService extends PeersGrpc.PeersImplBase {
-    private static final int CALL_BACK_MS_MAX = 2_000;
-    private static final int CALL_BACKS_MAX = 16;
+    private static final int CALLBACK_TIMEOUT_MS = 2_000;
+    private static final int CONCURRENT_CALLBACKS_MAX = 16;
 
     private final String sentinelId;
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Supplier<OpinionsReply> opinions;
     private final Supplier<List<NodeEntry>> newNodes;
-    private final Semaphore callBackPermits = new Semaphore(CALL_BACKS_MAX);
+    private final Semaphore callBackPermits = new Semaphore(CONCURRENT_CALLBACKS_MAX);
 
     /// @param newNodes returns the nodes that are connected to this sentinel and are not in the cluster map
     public PeersService(
@@ -58,20 +58,20 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
             replies.onError(stillStartingError());
             return;
         }
-        var failure = request.hasCallBack() ? callBackFailure(request.getCallBack()) : "";
-        replies.onNext(GroupView.of(sentinelId, group).reply().toBuilder()
+        var failure = request.hasCallBack() ? callerUnreachableReason(request.getCallBack()) : "";
+        replies.onNext(GroupView.ofThisSentinel(sentinelId, group).reply().toBuilder()
                 .setCallBackFailure(failure)
                 .build());
         replies.onCompleted();
     }
 
-    private String callBackFailure(GroupPeer caller) {
+    private String callerUnreachableReason(GroupPeer caller) {
         if (!callBackPermits.tryAcquire()) {
             return "too many sentinels are joining at once";
         }
         try {
             var reply = channels.askForGroup(
-                    caller.getHost(), caller.getPort(), GroupRequest.getDefaultInstance(), CALL_BACK_MS_MAX);
+                    caller.getHost(), caller.getPort(), GroupRequest.getDefaultInstance(), CALLBACK_TIMEOUT_MS);
             return reply.getSelf().getId().equals(caller.getId()) ? "" : "another sentinel answers there";
         } catch (StatusRuntimeException unanswered) {
             return PeerErrors.describe(unanswered);
@@ -93,8 +93,9 @@ public final class PeersService extends PeersGrpc.PeersImplBase {
         if (StateLimits.describeInvalidField(request).isEmpty()) {
             group.updatePeerAddress(Peer.of(request.getSelf()));
         }
-        replies.onNext(
-                LocationReply.newBuilder().setSelf(group.selfAsPeer().toWire()).build());
+        replies.onNext(LocationReply.newBuilder()
+                .setSelf(group.selfAsPeer().toGroupPeer())
+                .build());
         replies.onCompleted();
     }
 

@@ -80,7 +80,7 @@ public final class SentinelRemoval implements StateListener {
                     .toList());
             for (var sentinel : group.state().sentinels()) {
                 if (!kept.contains(sentinel)) {
-                    group.propose(ControlEntry.newBuilder().setPart(sentinel.getId()));
+                    group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(sentinel.getId()));
                 }
             }
         } catch (IOException notNow) {

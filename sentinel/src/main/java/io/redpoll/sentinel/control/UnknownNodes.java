@@ -25,8 +25,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /// Checks again after each change of the state, because the old node counts as down only some time after the new one
 /// has started. Safe for any thread.
 final class UnknownNodes implements StateListener {
-    private static final long RETRY_MS = 500;
-    private static final int NODE_BYTES_MAX = 4 << 10;
+    private static final long RETRY_DELAY_MS = 500;
+    private static final int NODE_ENTRY_BYTES_MAX = 4 << 10;
 
     private final ControlGroup group;
     private final NewNodeCheck newNodeCheck;
@@ -47,7 +47,7 @@ final class UnknownNodes implements StateListener {
 
     /// Whether a node takes so little heap that it may be kept for each call.
     static boolean isWithinSizeLimit(NodeEntry node) {
-        return ParsedSize.of(node) <= NODE_BYTES_MAX;
+        return ParsedSize.of(node) <= NODE_ENTRY_BYTES_MAX;
     }
 
     void onAnnouncement(Object connection, NodeEntry node) {
@@ -89,7 +89,7 @@ final class UnknownNodes implements StateListener {
                 needsRecheck = false;
                 isDone = tryAdmitAll();
                 if (!isDone) {
-                    Thread.sleep(RETRY_MS);
+                    Thread.sleep(RETRY_DELAY_MS);
                 }
             }
         } catch (InterruptedException end) {
@@ -129,10 +129,10 @@ final class UnknownNodes implements StateListener {
         var map = state.map();
         return map.getNodesCount() > 0
                 && state.node(node.getId()).isEmpty()
-                && (node.hasShard() || isReplaced(state, node) || isAddressOfDownNode(map, node));
+                && (node.hasShard() || wasReplacedInMap(state, node) || isAddressOfDownNode(map, node));
     }
 
-    private static boolean isReplaced(ControlState state, NodeEntry node) {
+    private static boolean wasReplacedInMap(ControlState state, NodeEntry node) {
         return state.snapshot().getReplacedList().stream()
                 .anyMatch(replaced -> replaced.getNodeId().equals(node.getId()));
     }
@@ -146,11 +146,12 @@ final class UnknownNodes implements StateListener {
 
     /// @return false if the proposal must be repeated later
     private boolean tryAdmit(NodeEntry node) {
-        boolean isReturning = isReplaced(group.state(), node);
+        boolean isReturning = wasReplacedInMap(group.state(), node);
         var refusal = isReturning ? "" : newNodeCheck.refusalReason(node).orElse("");
         if (refusal.isEmpty()) {
             try {
-                var outcome = group.propose(ControlEntry.newBuilder().setAdmit(node));
+                var outcome =
+                        group.commitAndAwaitApplied(ControlEntry.newBuilder().setAdmit(node));
                 if (outcome.getAccepted()) {
                     events.logNotice("node " + node.getId() + " at " + node.getHost() + ":" + node.getPort()
                             + (isReturning

@@ -22,10 +22,10 @@ import java.util.function.Supplier;
 /// A sentinel that leaves a group drops its log and takes a new Raft id. To its former group, that is the same as a
 /// lost disk, so no vote and no committed entry is ever contradicted.
 ///
-/// @param self returns the entry of this sentinel
-record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannels channels, Events events) {
+/// @param ownEntry returns the entry of this sentinel
+record GroupChanges(Supplier<SentinelEntry> ownEntry, ControlGroup group, RpcChannels channels, Events events) {
     private static final long JOIN_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(10);
-    private static final long RETRY_MS = 50;
+    private static final long RETRY_DELAY_MS = 50;
 
     /// Enters the group of a leader. If that fails half-way, this sentinel founds a group of one.
     ///
@@ -33,20 +33,20 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     ///     have removed them, too
     /// @throws IOException if this sentinel has stayed in its group
     void moveToGroupOf(GroupView leader, boolean isReturning) throws IOException, InterruptedException {
-        requireReachableFrom(leader.self().address());
-        group.changeGroup(() -> {
+        requireReachableFrom(leader.reportingPeer().address());
+        group.runGroupMoveWithNewId(() -> {
             var masters = monitoredMasterEntries();
             if (!isReturning) {
                 for (var entry : masters) {
-                    group.commitInOtherGroup(leader.self(), entry.toBuilder());
+                    group.commitInOtherGroup(leader.reportingPeer(), entry.toBuilder());
                 }
             }
-            group.startAsNonMember(self.get().getId(), leader.peers());
+            group.startAsNonMember(ownEntry.get().getId(), leader.peers());
             try {
                 enterGroup(leader.peers());
             } catch (IOException | RuntimeException failed) {
-                events.logNotice("Cannot enter the group of " + leader.self().address() + ", starting a group of one: "
-                        + failed.getMessage());
+                events.logNotice("Cannot enter the group of "
+                        + leader.reportingPeer().address() + ", starting a group of one: " + failed.getMessage());
                 createGroupWith(masters);
             }
         });
@@ -55,7 +55,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     }
 
     private void requireReachableFrom(HostAndPort leader) throws IOException {
-        var request = GroupRequest.newBuilder().setCallBack(group.selfAsPeer().toWire());
+        var request = GroupRequest.newBuilder().setCallBack(group.selfAsPeer().toGroupPeer());
         try {
             var failure = channels.askForGroup(
                             leader.host(), leader.port(), request.build(), 2 * Survey.REPLY_TIMEOUT_MS)
@@ -70,7 +70,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     }
 
     private List<ControlEntry> monitoredMasterEntries() {
-        return group.state().mergeEntries();
+        return group.state().toMergeEntries();
     }
 
     /// Retries, because the group accepts one sentinel at a time.
@@ -81,7 +81,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
             var survey = Survey.askMembers(known, group.selfAsPeer(), channels);
             var asked = known;
             var member = survey.answers().stream()
-                    .filter(answer -> asked.stream().anyMatch(answer::isFrom))
+                    .filter(answer -> asked.stream().anyMatch(answer::isReportedBy))
                     .max(Comparator.comparing(GroupView::isLeader))
                     .orElseThrow(() -> new IOException("its members have left it, or do not answer"));
             known = member.peers().isEmpty() ? known : member.peers();
@@ -92,7 +92,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
                 if (System.nanoTime() - beganNs > JOIN_TIMEOUT_NS) {
                     throw notYet;
                 }
-                Thread.sleep(RETRY_MS);
+                Thread.sleep(RETRY_DELAY_MS);
             }
         }
     }
@@ -118,7 +118,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     /// The members whose place this sentinel takes: those with its address or id, or else one that is down. Otherwise
     /// a group would lose its majority when its machines are replaced one after the other.
     private List<Peer> membersToReplace(GroupView leader, Survey survey) {
-        var own = GroupView.of(self.get().getId(), group);
+        var own = GroupView.ofThisSentinel(ownEntry.get().getId(), group);
         var silent = leader.peers().stream()
                 .filter(peer -> !survey.hasAnswered(peer))
                 .toList();
@@ -134,11 +134,11 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
 
     /// Founds a group of one that has the masters of the present group.
     void startGroupOfOne() throws IOException, InterruptedException {
-        group.changeGroup(() -> createGroupWith(monitoredMasterEntries()));
+        group.runGroupMoveWithNewId(() -> createGroupWith(monitoredMasterEntries()));
     }
 
     private void createGroupWith(List<ControlEntry> masters) throws IOException {
-        group.startAlone(self.get().getId());
+        group.startAlone(ownEntry.get().getId());
         for (var entry : masters) {
             var outcome = group.commit(entry.toBuilder());
             if (!outcome.getAccepted()) {
@@ -150,20 +150,20 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     }
 
     private void commitJoinEntry() throws IOException {
-        group.commit(ControlEntry.newBuilder().setJoin(self.get()));
+        group.commit(ControlEntry.newBuilder().setJoin(ownEntry.get()));
         group.catchUp();
     }
 
     /// Removes the sentinels that are not members from the state.
     void removeNonMemberEntries() throws IOException {
         var sentinels = group.state().sentinels(); // first, because a sentinel becomes a member before it gets an entry
-        var members = group.agreedPeers();
+        var members = group.establishedPeers();
         for (var sentinel : sentinels) {
             var address = new HostAndPort(sentinel.getHost(), sentinel.getPort());
             if (members.stream()
                     .noneMatch(peer ->
                             peer.belongsTo(sentinel.getId()) || peer.address().equals(address))) {
-                group.propose(ControlEntry.newBuilder().setPart(sentinel.getId()));
+                group.commitAndAwaitApplied(ControlEntry.newBuilder().setPart(sentinel.getId()));
             }
         }
     }
@@ -171,7 +171,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
     /// Removes the members that do not answer. If they are too many for that, this sentinel founds a group of one.
     void removeUnreachableMembers() throws IOException, InterruptedException {
         var own = group.selfAsPeer();
-        var members = group.agreedPeers();
+        var members = group.establishedPeers();
         var survey = Survey.askMembers(members, own, channels);
         var running = members.stream()
                 .filter(peer -> peer.equals(own) || survey.hasAnswered(peer))
@@ -196,7 +196,7 @@ record GroupChanges(Supplier<SentinelEntry> self, ControlGroup group, RpcChannel
             group.changeMembers(members, running);
         } catch (IOException refused) {
             group.catchUp();
-            if (group.agreedPeers().equals(members)) {
+            if (group.establishedPeers().equals(members)) {
                 group.changeMembers(members, running);
             }
         }

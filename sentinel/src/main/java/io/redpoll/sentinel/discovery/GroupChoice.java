@@ -12,9 +12,10 @@ import java.util.Optional;
 /// its leader, because other members may know outdated members.
 ///
 /// @param ownView the view of this sentinel
-/// @param answers the views of all sentinels that have answered. If there is no leader, all members have been asked
-record GroupChoice(GroupView ownView, List<GroupView> answers) {
-    private static final Comparator<GroupView> BY_RANK = Comparator.<GroupView, Boolean>comparing(
+/// @param reportedViews the views of all sentinels that have answered. If there is no leader, all members have been
+///     asked
+record GroupChoice(GroupView ownView, List<GroupView> reportedViews) {
+    private static final Comparator<GroupView> BY_GROUP_PREFERENCE = Comparator.<GroupView, Boolean>comparing(
                     view -> view.reply().getHasCluster())
             .thenComparingInt(GroupView::memberCount)
             .thenComparing(GroupChoice::lowestId, Comparator.reverseOrder());
@@ -35,27 +36,29 @@ record GroupChoice(GroupView ownView, List<GroupView> answers) {
                 .filter(other -> other.isLeader() && !ownView.reply().getHasCluster())
                 .filter(other ->
                         ownView.reply().hasLeader() ? isOutrankedBy(other) : shouldLeaveFor(other, isElectionOverdue))
-                .max(BY_RANK);
+                .max(BY_GROUP_PREFERENCE);
     }
 
     /// A leader that has a member in common with this group is a former leader that has not stepped down yet.
     private boolean isOutrankedBy(GroupView other) {
-        return BY_RANK.compare(other, ownView) > 0 && ownView.peers().stream().noneMatch(other::hasMember);
+        return BY_GROUP_PREFERENCE.compare(other, ownView) > 0
+                && ownView.peers().stream().noneMatch(other::hasMember);
     }
 
     /// Whether a sentinel without a leader gives up its group. The group may work on the other side of a network
     /// partition. So, as for a failover in Redis, it takes a majority of all sentinels that are known.
     private boolean shouldLeaveFor(GroupView other, boolean isElectionOverdue) {
         var remaining = ownView.peers().stream()
-                .filter(member -> answers.stream().anyMatch(answer -> answer.isFrom(member))
-                        || answers.stream().noneMatch(answer -> answer.isReplacementOf(member)))
+                .filter(member -> reportedViews.stream().anyMatch(answer -> answer.isReportedBy(member))
+                        || reportedViews.stream().noneMatch(answer -> answer.isReplacementOf(member)))
                 .toList();
         boolean wasRemoved = ownView.peers().stream().anyMatch(other::hasMember);
         if (wasRemoved || 2 * remaining.size() <= ownView.memberCount()) {
             return true;
         }
         long running = remaining.stream()
-                .filter(member -> ownView.isFrom(member) || answers.stream().anyMatch(answer -> answer.isFrom(member)))
+                .filter(member -> ownView.isReportedBy(member)
+                        || reportedViews.stream().anyMatch(answer -> answer.isReportedBy(member)))
                 .count();
         return isElectionOverdue && 2 * (other.memberCount() + running) > other.memberCount() + remaining.size();
     }

@@ -37,10 +37,10 @@ public final class GroupDiscovery implements AutoCloseable {
     private static final long SURVEY_PERIOD_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// After this many election timeouts without a leader, the group has probably lost its majority.
-    private static final int ELECTION_TIMEOUTS_MAX = 3;
+    private static final int LEADERLESS_TIMEOUTS_MAX = 3;
 
     /// The pause between two attempts to recover from a failed move. Each uses up one of the limited changes.
-    private static final long RECOVERY_PERIOD_NS = TimeUnit.SECONDS.toNanos(10);
+    private static final long RECOVERY_RETRY_DELAY_NS = TimeUnit.SECONDS.toNanos(10);
 
     private static final int WARNINGS_MAX = 64;
     private static final int WARNING_LENGTH_MAX = 1 << 10;
@@ -58,12 +58,12 @@ public final class GroupDiscovery implements AutoCloseable {
     private volatile List<GroupView> otherGroupViews = List.of();
 
     /// The masters whose other sentinels have had time to announce themselves.
-    private volatile Set<String> discoveredMasters = Set.of();
+    private volatile Set<String> mastersPastDiscoveryWait = Set.of();
 
     private volatile String lastWarning = "";
 
     @GuardedBy("this")
-    private final Map<String, Long> listeningSinceNs = new HashMap<>();
+    private final Map<String, Long> listeningSinceNsByMaster = new HashMap<>();
 
     @GuardedBy("this")
     private final Set<String> loggedWarnings = new HashSet<>();
@@ -72,10 +72,10 @@ public final class GroupDiscovery implements AutoCloseable {
     private long leaderSeenAtNs = System.nanoTime();
 
     @GuardedBy("this")
-    private long surveyedAtNs = System.nanoTime() - SURVEY_PERIOD_NS;
+    private long lastSurveyAtNs = System.nanoTime() - SURVEY_PERIOD_NS;
 
     @GuardedBy("this")
-    private long recoveredAtNs = System.nanoTime() - RECOVERY_PERIOD_NS;
+    private long lastRecoveryAttemptAtNs = System.nanoTime() - RECOVERY_RETRY_DELAY_NS;
 
     /// Used only during a survey, which holds the lock.
     private final SurveyOrder surveyOrder = new SurveyOrder();
@@ -103,7 +103,7 @@ public final class GroupDiscovery implements AutoCloseable {
     }
 
     /// Asks the sentinels that were heard of since the last call, and moves to a better group. May take seconds.
-    public synchronized void run() throws InterruptedException {
+    public synchronized void surveyAndMoveToBetterGroup() throws InterruptedException {
         recoverFromFailedMove();
         long beganNs = System.nanoTime();
         var masters =
@@ -112,7 +112,7 @@ public final class GroupDiscovery implements AutoCloseable {
         if (masters.isEmpty() || group.leaderAddress().isPresent()) {
             leaderSeenAtNs = beganNs;
         }
-        var members = group.agreedPeers();
+        var members = group.establishedPeers();
         var senders = helloChannels.takeSenders().stream()
                 .filter(sender -> !members.contains(sender) && !sender.equals(group.selfAsPeer()))
                 .map(Peer::address)
@@ -120,40 +120,41 @@ public final class GroupDiscovery implements AutoCloseable {
         boolean mayBeRemoved = isFormedByDiscovery && group.leaderAddress().isEmpty();
         if (masters.isEmpty() && !mayBeRemoved) {
             otherGroupViews = List.of();
-        } else if (!senders.isEmpty() || beganNs - surveyedAtNs >= SURVEY_PERIOD_NS) {
-            surveyedAtNs = beganNs;
+        } else if (!senders.isEmpty() || beganNs - lastSurveyAtNs >= SURVEY_PERIOD_NS) {
+            lastSurveyAtNs = beganNs;
             moveToBetterGroupIfAny(surveySentinels(senders), beganNs - leaderSeenAtNs);
         }
-        updateDiscoveredMasters(masters, beganNs);
+        updateMastersPastDiscoveryWait(masters, beganNs);
     }
 
     /// The state from before the move is still shown, so the new group gets all its masters.
     private synchronized void recoverFromFailedMove() throws InterruptedException {
-        if (group.isBetweenGroups() && System.nanoTime() - recoveredAtNs >= RECOVERY_PERIOD_NS) {
+        if (group.isBetweenGroups() && System.nanoTime() - lastRecoveryAttemptAtNs >= RECOVERY_RETRY_DELAY_NS) {
             try {
                 groupChanges.startGroupOfOne();
             } catch (IOException failed) {
                 warnOnce("Cannot start a group of one: " + failed.getMessage());
             }
-            recoveredAtNs = System.nanoTime();
+            lastRecoveryAttemptAtNs = System.nanoTime();
         }
     }
 
     private synchronized void moveToBetterGroupIfAny(List<GroupView> answers, long leaderlessNs)
             throws InterruptedException {
         var state = group.state();
-        var own = GroupView.of(sentinelId, group);
+        var own = GroupView.ofThisSentinel(sentinelId, group);
         var twin = answers.stream()
-                .filter(answer -> answer.sentinelId().equals(sentinelId) && !answer.isFrom(own.self()))
+                .filter(answer -> answer.sentinelId().equals(sentinelId) && !answer.isReportedBy(own.reportingPeer()))
                 .findAny();
-        twin.ifPresent(answer -> warnOnce("The sentinel at " + answer.self().address()
-                + " has the same id as this one. Remove sentinel myid and the data directory of one of them"));
+        twin.ifPresent(
+                answer -> warnOnce("The sentinel at " + answer.reportingPeer().address()
+                        + " has the same id as this one. Remove sentinel myid and the data directory of one of them"));
         otherGroupViews = answers.stream()
                 .filter(answer -> !answer.sentinelId().equals(sentinelId)
                         && answer.memberCount() > 0
-                        && !answer.hasMember(own.self()))
+                        && !answer.hasMember(own.reportingPeer()))
                 .filter(answer -> state.monitorsAnyOf(answer.reply().getMonitoredList())
-                        || (isFormedByDiscovery && isOfOwnGroup(answer)))
+                        || (isFormedByDiscovery && isInOwnGroup(answer)))
                 .filter(answer -> !(state.hasCluster() && answer.reply().getHasCluster()))
                 .sorted(Comparator.comparing(GroupView::isLeader)
                         .thenComparingInt(GroupView::memberCount)
@@ -161,21 +162,21 @@ public final class GroupDiscovery implements AutoCloseable {
                 .limit(SenderSample.SENDERS_MAX)
                 .toList();
         long electionWaitNs = TimeUnit.MILLISECONDS.toNanos(
-                (long) ELECTION_TIMEOUTS_MAX * group.timing().electionMsMax());
+                (long) LEADERLESS_TIMEOUTS_MAX * group.timing().electionTimeoutMsMax());
         var winner = new GroupChoice(own, answers).groupToJoin(otherGroupViews, leaderlessNs > electionWaitNs);
         if (winner.isPresent() && twin.isEmpty()) {
             moveToGroupOf(winner.get());
         }
     }
 
-    private boolean isOfOwnGroup(GroupView answer) {
-        return group.peers().stream().anyMatch(answer::hasMember);
+    private boolean isInOwnGroup(GroupView answer) {
+        return group.lastKnownPeers().stream().anyMatch(answer::hasMember);
     }
 
     /// Returns the answers of the sentinels that are outside the group or have moved, and of their leaders. If there is
     /// no leader here, the members are asked, too.
     private synchronized List<GroupView> surveySentinels(List<HostAndPort> senders) throws InterruptedException {
-        var members = group.agreedPeers();
+        var members = group.establishedPeers();
         var required = new HashSet<HostAndPort>();
         var unheard = new ArrayList<>(configuredPeers);
         if (group.leaderAddress().isPresent()) {
@@ -183,13 +184,13 @@ public final class GroupDiscovery implements AutoCloseable {
         } else {
             required.addAll(group.memberAddresses());
         }
-        otherGroupViews.forEach(other -> required.add(other.self().address()));
+        otherGroupViews.forEach(other -> required.add(other.reportingPeer().address()));
         required.remove(group.selfAddress());
-        var candidates = surveyOrder.of(senders, unheard).stream()
+        var candidates = surveyOrder.prioritize(senders, unheard).stream()
                 .filter(address -> !required.contains(address) && !address.equals(group.selfAddress()))
                 .toList();
         var asked = new HashSet<>(required);
-        var survey = Survey.of(required, candidates, group.state(), channels, address -> {
+        var survey = Survey.askSentinels(required, candidates, group.state(), channels, address -> {
             asked.add(address);
             surveyOrder.recordRequest(address);
         });
@@ -207,43 +208,43 @@ public final class GroupDiscovery implements AutoCloseable {
                 .filter(leader -> !asked.contains(leader) && !leader.equals(group.selfAddress()))
                 .toList();
         var answers = new ArrayList<>(survey.answers());
-        answers.addAll(Survey.of(
+        answers.addAll(Survey.askSentinels(
                         List.of(),
-                        surveyOrder.of(leaders, List.of()),
+                        surveyOrder.prioritize(leaders, List.of()),
                         group.state(),
                         channels,
                         surveyOrder::recordRequest)
                 .answers());
         answers.stream()
-                .filter(answer -> members.stream().anyMatch(answer::isFrom))
-                .forEach(answer -> group.updatePeerAddress(answer.self()));
+                .filter(answer -> members.stream().anyMatch(answer::isReportedBy))
+                .forEach(answer -> group.updatePeerAddress(answer.reportingPeer()));
         return answers;
     }
 
-    private synchronized void updateDiscoveredMasters(List<Shard> masters, long surveyedNs) {
+    private synchronized void updateMastersPastDiscoveryWait(List<Shard> masters, long surveyedNs) {
         var answering = masters.stream()
                 .filter(shard -> !shard.master().getId().isEmpty())
                 .map(Shard::name)
                 .collect(Collectors.toSet());
-        listeningSinceNs.keySet().retainAll(answering);
+        listeningSinceNsByMaster.keySet().retainAll(answering);
         var done = new HashSet<String>();
         for (var name : answering) {
-            if (surveyedNs - listeningSinceNs.computeIfAbsent(name, _ -> surveyedNs) >= DISCOVERY_WAIT_NS) {
+            if (surveyedNs - listeningSinceNsByMaster.computeIfAbsent(name, _ -> surveyedNs) >= DISCOVERY_WAIT_NS) {
                 done.add(name);
             }
         }
-        discoveredMasters = done;
+        mastersPastDiscoveryWait = done;
     }
 
     private synchronized void moveToGroupOf(GroupView leader) throws InterruptedException {
         try {
-            groupChanges.moveToGroupOf(leader, isOfOwnGroup(leader));
+            groupChanges.moveToGroupOf(leader, isInOwnGroup(leader));
             otherGroupViews = List.of();
             leaderSeenAtNs = System.nanoTime();
             groupChanges.removeNonMemberEntries();
             lastWarning = "";
         } catch (IOException failed) {
-            warnOnce("Cannot join the sentinel at " + leader.self().address() + ": " + failed.getMessage());
+            warnOnce("Cannot join the sentinel at " + leader.reportingPeer().address() + ": " + failed.getMessage());
         }
     }
 
@@ -262,12 +263,12 @@ public final class GroupDiscovery implements AutoCloseable {
     }
 
     /// What the group may do to a shard. Does not block.
-    public Authority authority(Shard shard) {
+    public Authority authorityOver(Shard shard) {
         if (!shard.isStandalone()) {
             return Authority.FULL;
         }
         int size = group.memberAddresses().size();
-        if ((size == 1 && !discoveredMasters.contains(shard.name())) || isOutnumbered()) {
+        if ((size == 1 && !mastersPastDiscoveryWait.contains(shard.name())) || hasEqualOrLargerRivalGroup()) {
             return Authority.NONE;
         }
         return size < shard.directives().quorum() || helloChannels.hasRedisSentinels(shard.name())
@@ -277,12 +278,12 @@ public final class GroupDiscovery implements AutoCloseable {
 
     /// Whether another group that is at least as large monitors one of the masters. As in Redis, a failover needs a
     /// majority of the sentinels that are known.
-    public boolean isOutnumbered() {
+    public boolean hasEqualOrLargerRivalGroup() {
         var otherGroups = otherGroupViews;
         if (otherGroups.isEmpty()) {
             return false;
         }
-        var members = group.agreedPeers();
+        var members = group.establishedPeers();
         return otherGroups.stream()
                 .filter(other ->
                         members.stream().noneMatch(member -> other.hasMember(member) || other.isReplacementOf(member)))

@@ -16,18 +16,19 @@ public record GroupView(GroupReply reply) {
     private static final int PARSED_BYTES_MAX = 32 << 10;
 
     /// The view of this sentinel.
-    public static GroupView of(String sentinelId, ControlGroup group) {
+    public static GroupView ofThisSentinel(String sentinelId, ControlGroup group) {
         var state = group.state();
         var reply = GroupReply.newBuilder()
                 .setSentinelId(sentinelId)
-                .addAllPeers(group.agreedPeers().stream().map(Peer::toWire).toList())
+                .addAllPeers(
+                        group.establishedPeers().stream().map(Peer::toGroupPeer).toList())
                 .setHasCluster(state.hasCluster())
                 .addAllMonitored(state.snapshot().getMonitoredList());
         var self = group.selfAsPeer();
         if (!self.id().isEmpty()) {
-            reply.setSelf(self.toWire());
+            reply.setSelf(self.toGroupPeer());
         }
-        group.leaderAsPeer().ifPresent(leader -> reply.setLeader(leader.toWire()));
+        group.leaderAsPeer().ifPresent(leader -> reply.setLeader(leader.toGroupPeer()));
         return new GroupView(reply.build());
     }
 
@@ -59,7 +60,7 @@ public record GroupView(GroupReply reply) {
         return reply.getSentinelId();
     }
 
-    Peer self() {
+    Peer reportingPeer() {
         return Peer.of(reply.getSelf());
     }
 
@@ -82,12 +83,13 @@ public record GroupView(GroupReply reply) {
     }
 
     /// Whether this sentinel is the member.
-    boolean isFrom(Peer member) {
+    boolean isReportedBy(Peer member) {
         return reply.getSelf().getId().equals(member.id());
     }
 
     /// Whether this sentinel has the address or the id of a member, but not its data.
     boolean isReplacementOf(Peer member) {
-        return !isFrom(member) && (self().address().equals(member.address()) || member.belongsTo(sentinelId()));
+        return !isReportedBy(member)
+                && (reportingPeer().address().equals(member.address()) || member.belongsTo(sentinelId()));
     }
 }

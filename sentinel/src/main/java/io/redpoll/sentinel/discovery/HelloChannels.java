@@ -48,7 +48,7 @@ final class HelloChannels implements AutoCloseable {
     private final SenderSample senders = new SenderSample(new SecureRandom());
 
     @GuardedBy("this")
-    private final Map<Node, Link> links = new HashMap<>();
+    private final Map<Node, Link> linksByNode = new HashMap<>();
 
     @GuardedBy("this")
     private boolean isClosed;
@@ -70,12 +70,12 @@ final class HelloChannels implements AutoCloseable {
                         .add(shard.name());
             }
         }
-        links.entrySet().stream()
+        linksByNode.entrySet().stream()
                 .filter(link -> !wanted.containsKey(link.getKey()))
                 .forEach(link -> link.getValue().threads.forEach(Thread::interrupt));
-        links.keySet().retainAll(wanted.keySet());
+        linksByNode.keySet().retainAll(wanted.keySet());
         wanted.forEach((node, masters) ->
-                links.computeIfAbsent(node, _ -> new Link(node, masters)).masterNames = masters);
+                linksByNode.computeIfAbsent(node, _ -> new Link(node, masters)).masterNames = masters);
     }
 
     private Node toNode(Shard shard, NodeEntry entry) {
@@ -96,7 +96,7 @@ final class HelloChannels implements AutoCloseable {
     /// Whether Redis Sentinels monitor this master, too.
     synchronized boolean hasRedisSentinels(String master) {
         long nowNs = System.nanoTime();
-        return links.values().stream()
+        return linksByNode.values().stream()
                 .anyMatch(link ->
                         link.masterNames.contains(master) && nowNs - link.lastRedisHelloAtNs < REDIS_HELLO_TIMEOUT_NS);
     }
@@ -109,7 +109,7 @@ final class HelloChannels implements AutoCloseable {
 
     @FunctionalInterface
     private interface Conversation {
-        void run(ThrottledClient client) throws IOException, InterruptedException;
+        void runWith(ThrottledClient client) throws IOException, InterruptedException;
     }
 
     /// The two connections to one node.
@@ -140,7 +140,7 @@ final class HelloChannels implements AutoCloseable {
                             .authenticate(node.user(), node.password())) {
                         // A master in strict mode holds its replies while it lacks replicas.
                         client.sendAndReadReply("CLIENT", "STRICT", "off");
-                        conversation.run(client);
+                        conversation.runWith(client);
                     } catch (IOException unanswered) {
                         // The health checks report a node that does not answer.
                     }

@@ -28,7 +28,7 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
     private static final int NON_MEMBER_CONNECTIONS_MAX = RpcChannels.NON_MEMBER_CONNECTIONS_MAX - 1;
 
     /// For how long further candidates are asked.
-    private static final long CANDIDATE_TIME_BUDGET_NS = TimeUnit.MILLISECONDS.toNanos(500);
+    private static final long CANDIDATE_SURVEY_TIME_NS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
 
     /// Asks, and waits for all replies.
     ///
@@ -36,7 +36,7 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
     /// @param candidates addresses that are asked in this order, as far as there is time
     /// @param ownState an answer keeps only a master that this state has, too
     /// @param onAsked told on the caller's thread about each candidate that is asked
-    static Survey of(
+    static Survey askSentinels(
             Collection<HostAndPort> required,
             List<HostAndPort> candidates,
             ControlState ownState,
@@ -64,7 +64,7 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
                 }
             });
             for (var address : Set.copyOf(required)) {
-                if (channels.isMember(address.host(), address.port())) {
+                if (channels.isKnownSentinel(address.host(), address.port())) {
                     threads.execute(() -> ask.accept(address));
                 } else {
                     connectionPermits.acquire();
@@ -73,7 +73,7 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
             }
             connectionPermits.acquire(); // the time of the candidates begins when the first one can be asked
             connectionPermits.release();
-            long endNs = System.nanoTime() + CANDIDATE_TIME_BUDGET_NS;
+            long endNs = System.nanoTime() + CANDIDATE_SURVEY_TIME_NS_MAX;
             for (var address : candidates) {
                 long leftNs = endNs - System.nanoTime();
                 if (leftNs <= 0 || !connectionPermits.tryAcquire(leftNs, TimeUnit.NANOSECONDS)) {
@@ -88,7 +88,7 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
 
     /// Asks all members except `self`.
     static Survey askMembers(List<Peer> members, Peer self, RpcChannels channels) throws InterruptedException {
-        return of(
+        return askSentinels(
                 members.stream()
                         .map(Peer::address)
                         .filter(address -> !address.equals(self.address()))
@@ -100,6 +100,6 @@ record Survey(List<GroupView> answers, Map<HostAndPort, StatusRuntimeException> 
     }
 
     boolean hasAnswered(Peer member) {
-        return answers.stream().anyMatch(answer -> answer.isFrom(member));
+        return answers.stream().anyMatch(answer -> answer.isReportedBy(member));
     }
 }

@@ -21,7 +21,7 @@ final class SurveyOrder {
 
     private long requestCount;
 
-    List<HostAndPort> of(Collection<HostAndPort> announced, Collection<HostAndPort> configured) {
+    List<HostAndPort> prioritize(Collection<HostAndPort> announced, Collection<HostAndPort> configured) {
         var first = longestWaitingFirst(announced);
         var second = longestWaitingFirst(configured);
         var order = new LinkedHashSet<HostAndPort>();

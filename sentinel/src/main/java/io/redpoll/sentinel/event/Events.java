@@ -28,11 +28,11 @@ public final class Events {
 
     /// Reports an event of one node of a shard.
     public void publish(String event, Shard shard, NodeEntry node) {
-        publish(event, describe(shard, node));
+        publish(event, describeNode(shard, node));
     }
 
     public void publish(String event, Shard shard, NodeEntry node, String details) {
-        publish(event, describe(shard, node) + " " + details);
+        publish(event, describeNode(shard, node) + " " + details);
     }
 
     /// Writes a line to the log only.
@@ -45,7 +45,7 @@ public final class Events {
         log.warning(text);
     }
 
-    private static String describe(Shard shard, NodeEntry node) {
+    private static String describeNode(Shard shard, NodeEntry node) {
         var master = shard.master();
         String masterText = shard.name() + " " + master.getHost() + " " + master.getPort();
         if (node.getId().equals(master.getId())) {

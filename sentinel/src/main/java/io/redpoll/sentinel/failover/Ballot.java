@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 ///
 /// @param shard the shard by whose voters the answers are counted
 /// @param epoch the epoch that the nodes are asked to promise
-/// @param coordinator identifies the process that runs the election
-public record Ballot(Shard shard, long epoch, String coordinator) {
+/// @param coordinatorId identifies the process that runs the election
+public record Ballot(Shard shard, long epoch, String coordinatorId) {
     /// Which nodes can win the election.
     ///
     /// @param requiredNodeId the id of the only node that may win; null to choose the best node
@@ -28,9 +28,9 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     /// @param dataEpochMax nodes with records of a newer epoch than this are ignored, unless only they form a
     ///     quorum in strict mode
     public record Candidacy(@Nullable String requiredNodeId, boolean isForced, long dataEpochMax) {
-        public static final Candidacy OPEN = new Candidacy(null, false, Long.MAX_VALUE);
+        public static final Candidacy ANY_NODE = new Candidacy(null, false, Long.MAX_VALUE);
 
-        static Candidacy of(String node, boolean isForced) {
+        static Candidacy onlyNode(String node, boolean isForced) {
             return new Candidacy(node, isForced, Long.MAX_VALUE);
         }
 
@@ -44,8 +44,8 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     /// The result of the election.
     ///
     /// @param winner the winner's reply; null if there is no winner
-    /// @param reason why there is no winner
-    public record Outcome(@Nullable PromiseReply winner, String reason) {}
+    /// @param failureReason why there is no winner
+    public record Outcome(@Nullable PromiseReply winner, String failureReason) {}
 
     /// Creates the ballot for an election that a sentinel runs.
     ///
@@ -64,11 +64,11 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                 : shard.id();
     }
 
-    public PromiseRequest promiseRequest() {
+    public PromiseRequest buildPromiseRequest() {
         return PromiseRequest.newBuilder()
                 .setShardId(shard.id())
                 .setEpoch(epoch)
-                .setCoordinator(coordinator)
+                .setCoordinator(coordinatorId)
                 .build();
     }
 
@@ -88,7 +88,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
     public Outcome countVotes(Collection<PromiseReply> all, Candidacy candidacy) {
         var answers = clearUnrelatedData(all.stream()
                 .filter(reply -> shard.node(reply.getNodeId()).isPresent())
-                .map(reply -> !candidacy.isForced() && isStillInFormerShard(reply) ? withoutData(reply) : reply)
+                .map(reply -> !candidacy.isForced() && isStillInFormerShard(reply) ? asEmptyNodeReply(reply) : reply)
                 .toList());
         var replies = eligibleReplies(answers, candidacy);
         var wanted = candidacy.requiredNodeId();
@@ -103,7 +103,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
         if (!MasterSelection.isQuorum(repliesOfVoters(replies), electorate)) {
             return new Outcome(
                     null,
-                    (shard.strictReplicas() > 0 ? "replication-mode strict: " : "") + "an election needs "
+                    (shard.strictReplicaCount() > 0 ? "replication-mode strict: " : "") + "an election needs "
                             + shard.votesNeeded() + " of "
                             + shard.voterIds().size()
                             + " nodes with all their data, or acknowledged writes could be lost"
@@ -136,7 +136,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                         || !reply.getNodeId().equals(shard.master().getId()));
     }
 
-    private static PromiseReply withoutData(PromiseReply reply) {
+    private static PromiseReply asEmptyNodeReply(PromiseReply reply) {
         return PromiseReply.newBuilder()
                 .setNodeId(reply.getNodeId())
                 .setGranted(true)
@@ -149,7 +149,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
         boolean hasData = answers.stream()
                 .anyMatch(reply ->
                         (reply.getCaughtUp() || reply.getKeys() > 0) && !shard.isUnrelatedShardId(reply.getShardId()));
-        if (!hasData && shard.strictReplicas() == 0) {
+        if (!hasData && shard.strictReplicaCount() == 0) {
             return answers;
         }
         return answers.stream()
@@ -173,7 +173,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
                 .filter(reply -> reply.getPosition().getEpoch() <= candidacy.dataEpochMax())
                 .toList();
         var newer = answers.stream().filter(reply -> !kept.contains(reply)).toList();
-        boolean hasMoved = shard.strictReplicas() > 0
+        boolean hasMoved = shard.strictReplicaCount() > 0
                 && countCaughtUpVotes(kept) < shard.votesNeeded()
                 && countCaughtUpVotes(newer) >= shard.votesNeeded();
         return hasMoved ? answers : kept;
@@ -194,7 +194,7 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
 
     private MasterSelection.Electorate electorate(@Nullable String requiredNodeId, Collection<PromiseReply> replies) {
         // Sentinels that have lost their state learn the mode only from an active master.
-        boolean isStrict = shard.strictReplicas() > 0
+        boolean isStrict = shard.strictReplicaCount() > 0
                 || (shard.epoch() == 0 && replies.stream().anyMatch(PromiseReply::getStrict));
         return new MasterSelection.Electorate(
                 shard.voterIds().size(),
@@ -206,26 +206,26 @@ public record Ballot(Shard shard, long epoch, String coordinator) {
 
     /// The entry that makes the winner the master. In strict mode, it is refused if the voters have changed, because
     /// the former master may have acknowledged writes that none of the counted nodes has.
-    public ControlEntry.Builder appointmentEntry(PromiseReply winner) {
+    public ControlEntry.Builder buildAppointmentEntry(PromiseReply winner) {
         return ControlEntry.newBuilder()
                 .setAppoint(Appoint.newBuilder()
                         .setShard(shard.name())
                         .setEpoch(epoch)
                         .setMaster(winner.getNodeId())
                         .setAfter(shard.epoch())
-                        .setCoordinator(coordinator)
+                        .setCoordinator(coordinatorId)
                         .setVotersVersion(shard.entry().getVotersVersion()));
     }
 
     /// Builds the request that promotes the winner.
     ///
     /// @param appointed the shard after the appointment
-    public LeadRequest.Builder leadRequest(PromiseReply winner, Shard appointed) {
-        var voters = appointed.agreeRequest();
+    public LeadRequest.Builder buildPromotionRequest(PromiseReply winner, Shard appointed) {
+        var voters = appointed.voterAgreementRequest();
         return LeadRequest.newBuilder()
                 .setShardId(shard.id())
                 .setEpoch(epoch)
-                .setCoordinator(coordinator)
+                .setCoordinator(coordinatorId)
                 .setIncarnation(winner.getIncarnation())
                 .setPosition(winner.getPosition())
                 .setStrictReplicas(voters.getStrictReplicas())

@@ -51,8 +51,8 @@ public enum Diagnosis {
     /// What is known about a master.
     ///
     /// @param silenceMs the time since its last reply
-    /// @param epoch that of its data; older than the shard's if it has failed before its promotion
-    record LastKnown(long silenceMs, long epoch) {}
+    /// @param dataEpoch that of its data; older than the shard's if it has failed before its promotion
+    record LastKnown(long silenceMs, long dataEpoch) {}
 
     /// Like [#of(Shard, Function)], without the actions for which the group lacks the authority.
     static Diagnosis of(Shard shard, Function<NodeEntry, Verdict> verdicts, LastKnown last, Authority authority) {
@@ -71,13 +71,14 @@ public enum Diagnosis {
     public static Optional<NodeEntry> promotedReplica(Shard shard, Function<NodeEntry, Verdict> verdicts) {
         var master = verdicts.apply(shard.master());
         var seen = master.observation();
-        if (shard.strictReplicas() > 0 || !(master.isDown() || (seen != null && activeEpoch(seen.status()) < 0))) {
+        if (shard.strictReplicaCount() > 0
+                || !(master.isSubjectivelyDown() || (seen != null && activeEpoch(seen.status()) < 0))) {
             return Optional.empty();
         }
         ToLongFunction<NodeEntry> epoch = replica -> {
             var verdict = verdicts.apply(replica);
             var observation = verdict.observation();
-            return observation == null || verdict.isDown() ? -1 : activeEpoch(observation.status());
+            return observation == null || verdict.isSubjectivelyDown() ? -1 : activeEpoch(observation.status());
         };
         return shard.replicas().stream()
                 .filter(replica -> epoch.applyAsLong(replica) > shard.epoch())
@@ -95,7 +96,7 @@ public enum Diagnosis {
             return ofDownMaster(shard, verdicts, last);
         }
         var observation = master.observation();
-        if (observation == null || master.isDown()) {
+        if (observation == null || master.isSubjectivelyDown()) {
             return UNCLEAR;
         }
         long masterEpoch = activeEpoch(observation.status());
@@ -116,7 +117,7 @@ public enum Diagnosis {
         }
         boolean haveAllAnswered = shard.replicas().stream()
                 .map(verdicts)
-                .allMatch(verdict -> verdict.observation() != null || verdict.isDown());
+                .allMatch(verdict -> verdict.observation() != null || verdict.isSubjectivelyDown());
         if (!haveAllAnswered) {
             return UNCLEAR;
         }
@@ -127,7 +128,10 @@ public enum Diagnosis {
             Shard shard, Function<NodeEntry, Verdict> verdicts, StatusReply master) {
         var newer = master.getNewerReplica();
         if (!newer.isEmpty()
-                && shard.node(newer).map(verdicts).filter(Verdict::isDown).isPresent()) {
+                && shard.node(newer)
+                        .map(verdicts)
+                        .filter(Verdict::isSubjectivelyDown)
+                        .isPresent()) {
             return true;
         }
         boolean hasLostData = !master.getCaughtUp() || (master.getMissedMaster() && dataEpoch(master) < shard.epoch());
@@ -140,7 +144,7 @@ public enum Diagnosis {
                 .toList();
         return hasLostData
                 && haveAllMissedWrites(complete, shard.epoch())
-                && shard.replicas().stream().map(verdicts).anyMatch(Verdict::isDown);
+                && shard.replicas().stream().map(verdicts).anyMatch(Verdict::isSubjectivelyDown);
     }
 
     /// What to do if an awaited node has not returned in time. It is this diagnosis if that awaits no node.
@@ -163,7 +167,7 @@ public enum Diagnosis {
             return UNCLEAR;
         }
         var eligible = answers.stream()
-                .filter(status -> ReplicaPriority.isEligible(status, shard))
+                .filter(status -> ReplicaPriority.isEligibleForPromotion(status, shard))
                 .toList();
         if (eligible.isEmpty()) {
             return NO_CANDIDATE;
@@ -175,7 +179,7 @@ public enum Diagnosis {
         if (candidates.isEmpty() && !complete.isEmpty()) {
             return STALE_REPLICAS;
         }
-        return haveAllMissedWrites(candidates, Math.min(shard.epoch(), last.epoch())) ? AWAIT_MASTER : FAIL_OVER;
+        return haveAllMissedWrites(candidates, Math.min(shard.epoch(), last.dataEpoch())) ? AWAIT_MASTER : FAIL_OVER;
     }
 
     private static boolean mayHaveAllData(StatusReply node) {
@@ -193,14 +197,14 @@ public enum Diagnosis {
     private static boolean isStale(StatusReply replica, Shard shard, long silenceMs) {
         long limitMs = LINK_DOWN_MS_MIN
                 + (long) replica.getValidityFactor() * shard.directives().downAfterMs();
-        return shard.strictReplicas() == 0
+        return shard.strictReplicaCount() == 0
                 && replica.getValidityFactor() > 0
                 && replica.getLinkDownMs() - silenceMs > limitMs;
     }
 
     /// Whether a shard's master is active, according to this sentinel.
     public static boolean hasActiveMaster(Shard shard, Verdict master, @Nullable Observation last) {
-        return !master.isDown() && last != null && activeEpoch(last.status()) >= shard.epoch();
+        return !master.isSubjectivelyDown() && last != null && activeEpoch(last.status()) >= shard.epoch();
     }
 
     /// The epoch in which a node is the active master; -1 if it is not one, or claims an impossible epoch.

@@ -21,7 +21,7 @@ import java.util.function.Predicate;
 /// that node a lease nor promote it. Used by the event loop.
 final class EarlyRaftElection {
     /// Each sentinel may be cut off from another node.
-    private static final long RESIGNATION_PAUSE_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long RESIGNATION_INTERVAL_NS_MIN = TimeUnit.MINUTES.toNanos(1);
 
     private final ControlGroup group;
     private final Health health;
@@ -39,15 +39,15 @@ final class EarlyRaftElection {
         this.health = health;
         this.events = events;
         this.clock = clock;
-        this.resignedAtNs = clock.nowNs() - RESIGNATION_PAUSE_NS;
+        this.resignedAtNs = clock.nowNs() - RESIGNATION_INTERVAL_NS_MIN;
     }
 
     /// Called while this sentinel leads. Never blocks.
     void resignIfCutOff() {
-        if (clock.nowNs() - resignedAtNs < RESIGNATION_PAUSE_NS) {
+        if (clock.nowNs() - resignedAtNs < RESIGNATION_INTERVAL_NS_MIN) {
             return;
         }
-        health.nodeOnlyOthersReach().ifPresent(node -> {
+        health.nodeReachableOnlyByOthers().ifPresent(node -> {
             resignedAtNs = clock.nowNs();
             var reaching = addresses(health.sentinelsReaching(node));
             replaceLeader(
@@ -70,7 +70,9 @@ final class EarlyRaftElection {
             lastTermWithLiveLeader = term;
             return false;
         }
-        if ((isUrgent || term == lastTermWithLiveLeader) && term != lastAttemptTerm && isFirstRunningMember(crashed)) {
+        if ((isUrgent || term == lastTermWithLiveLeader)
+                && term != lastAttemptTerm
+                && isSelfFirstRunningMember(crashed)) {
             lastAttemptTerm = term;
             replaceLeader(leader, _ -> true, "has crashed");
         }
@@ -83,7 +85,7 @@ final class EarlyRaftElection {
                 .toList();
     }
 
-    private boolean isFirstRunningMember(List<HostAndPort> crashed) {
+    private boolean isSelfFirstRunningMember(List<HostAndPort> crashed) {
         return group.memberAddresses().stream()
                 .filter(member -> !crashed.contains(member))
                 .limit(1)

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
 /// stopped or its write lease has expired. If a coordinator crashes in between, the epoch has no master; the next
 /// coordinator sees an inactive master, and starts another election.
 ///
-/// The caller calls [#tick()] after each reply and every [#TICK_NS], until there is a [result][#result()]. It makes
-/// all calls one at a time.
+/// The caller calls [#tick()] after each reply and every [#TICK_INTERVAL_NS], until there is a [result][#result()]. It
+/// makes all calls one at a time.
 public final class Election {
-    public static final long TICK_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    public static final long TICK_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private static final int ATTEMPTS_MAX = 3;
 
@@ -87,8 +87,8 @@ public final class Election {
     ///
     /// @param master null if there is none
     /// @param replicas nodes that have promised the epoch, without the master
-    /// @param reason why there is no master
-    public record Result(@Nullable NodeEntry master, long epoch, List<NodeEntry> replicas, String reason) {}
+    /// @param failureReason why there is no master
+    public record Result(@Nullable NodeEntry master, long epoch, List<NodeEntry> replicas, String failureReason) {}
 
     private enum Phase {
         PROMISING,
@@ -108,7 +108,7 @@ public final class Election {
     private Phase phase = Phase.PROMISING;
     private int attempts;
     private Ballot ballot;
-    private Promises promises;
+    private Promises promiseRound;
     private List<PromiseReply> replies = List.of();
     private PromiseReply winner = PromiseReply.getDefaultInstance();
 
@@ -133,7 +133,7 @@ public final class Election {
         this.candidacy = candidacy;
         this.shardAfterAppointment = shard;
         this.ballot = Ballot.forSentinel(coordinator.id(), shard, 1 + highestEpoch(shard, coordinator));
-        this.promises = askForPromises();
+        this.promiseRound = askForPromises();
     }
 
     private static long highestEpoch(Shard shard, Coordinator coordinator) {
@@ -170,26 +170,28 @@ public final class Election {
 
     /// Takes the next step, if it is due.
     public void tick() {
-        if (phase == Phase.PROMISING && promises.areCollected()) {
+        if (phase == Phase.PROMISING && promiseRound.hasEnoughReplies()) {
             evaluatePromises();
         }
         if (phase == Phase.FENCING
-                && (candidacy.isForced() || clock.nowNs() - leaseExpiryNs >= 0 || promises.haveMastersStopped())) {
+                && (candidacy.isForced()
+                        || clock.nowNs() - leaseExpiryNs >= 0
+                        || promiseRound.haveAllPossibleMastersStopped())) {
             promoteWinner();
         }
         if (phase == Phase.FENCING) {
-            promises.askReturnedMasters();
+            promiseRound.askReturnedMasters();
         }
     }
 
     private void evaluatePromises() {
-        replies = promises.replies();
+        replies = promiseRound.replies();
         long nextEpoch = ballot.nextEpoch(replies);
         if (nextEpoch == 0) {
             proposeAppointment();
         } else if (attempts < ATTEMPTS_MAX) {
-            ballot = new Ballot(ballot.shard(), nextEpoch, ballot.coordinator());
-            promises = askForPromises();
+            ballot = new Ballot(ballot.shard(), nextEpoch, ballot.coordinatorId());
+            promiseRound = askForPromises();
         } else {
             fail("another coordinator runs an election of this shard at the same time");
         }
@@ -198,7 +200,7 @@ public final class Election {
     private void proposeAppointment() {
         var outcome = ballot.countVotes(replies, candidacy);
         if (outcome.winner() == null) {
-            fail(outcome.reason());
+            fail(outcome.failureReason());
             return;
         }
         winner = outcome.winner();
@@ -208,7 +210,7 @@ public final class Election {
         long renewedAtNs = clock.nowNs() - TimeUnit.MILLISECONDS.toNanos(winner.getMasterSilenceMs());
         phase = Phase.REQUESTING;
         transport.propose(
-                ballot.appointmentEntry(winner), appointment -> onAppointmentOutcome(appointment, renewedAtNs));
+                ballot.buildAppointmentEntry(winner), appointment -> onAppointmentOutcome(appointment, renewedAtNs));
     }
 
     private NodeEntry winnerNode() {
@@ -219,14 +221,14 @@ public final class Election {
         var before = ballot.shard();
         shardAfterAppointment = coordinator.state().shard(before.name()).orElse(before);
         if (appointment.getAccepted()) {
-            promises.askRemainingNodes();
+            promiseRound.askRemainingNodes();
             leaseExpiryNs = coordinator.leaseExpiryNs(before, renewedAtNs);
             phase = Phase.FENCING;
         } else if (shardAfterAppointment.epoch() == before.epoch()
                 && shardAfterAppointment.entry().getVotersVersion()
                         != before.entry().getVotersVersion()) {
             // The promises still hold, and may be enough for the new voters, too.
-            ballot = new Ballot(shardAfterAppointment, ballot.epoch(), ballot.coordinator());
+            ballot = new Ballot(shardAfterAppointment, ballot.epoch(), ballot.coordinatorId());
             proposeAppointment();
         } else {
             fail("the group refused the new master: " + appointment.getReason());
@@ -235,7 +237,7 @@ public final class Election {
 
     private void promoteWinner() {
         var id = winner.getNodeId();
-        var request = ballot.leadRequest(winner, shardAfterAppointment)
+        var request = ballot.buildPromotionRequest(winner, shardAfterAppointment)
                 .setLeaseTerms(coordinator.leaseTerms(shardAfterAppointment, id));
         if (shardAfterAppointment.epoch() == ballot.epoch()
                 && coordinator.tryGrantFirstLease(shardAfterAppointment, id)) {
@@ -245,11 +247,11 @@ public final class Election {
             request.setMap(coordinator.state().map());
         }
         phase = Phase.REQUESTING;
-        transport.promote(ballot.shard(), winnerNode(), request.build(), this::onLeadReply);
+        transport.promote(ballot.shard(), winnerNode(), request.build(), this::onPromotionReply);
     }
 
     /// Clients are notified when the new master is active, not when it is appointed.
-    private void onLeadReply(LeadReply reply) {
+    private void onPromotionReply(LeadReply reply) {
         if (!reply.getPromoted()) {
             fail("not led: " + reply.getReason());
             return;

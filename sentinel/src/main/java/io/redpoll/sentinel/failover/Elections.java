@@ -77,20 +77,20 @@ final class Elections implements Election.Coordinator {
     }
 
     /// Why the nodes that answer could not replace a silent master, by their last status; empty if they could.
-    Optional<String> failoverObstacle(Shard shard) {
-        if (!leases.stopsWhenCutOff(shard)) {
+    Optional<String> reasonFailoverWouldFail(Shard shard) {
+        if (!leases.masterStopsWritesIfIsolated(shard)) {
             return Optional.of("its master is silent, and in a cluster of two nodes it may still accept writes;"
                     + " cluster-cli failover --force NODE makes the replica lead");
         }
         var expected = shard.nodes().stream()
-                .map(node -> health.of(node, shard))
-                .filter(verdict -> !verdict.isDown())
+                .map(node -> health.verdictFor(node, shard))
+                .filter(verdict -> !verdict.isSubjectivelyDown())
                 .flatMap(verdict -> Stream.ofNullable(verdict.observation()))
                 .map(observation -> expectedPromise(observation.status()))
                 .toList();
-        var outcome =
-                Ballot.forSentinel(coordinatorId, shard, shard.epoch() + 1).countVotes(expected, Ballot.Candidacy.OPEN);
-        return outcome.winner() == null ? Optional.of(outcome.reason()) : Optional.empty();
+        var outcome = Ballot.forSentinel(coordinatorId, shard, shard.epoch() + 1)
+                .countVotes(expected, Ballot.Candidacy.ANY_NODE);
+        return outcome.winner() == null ? Optional.of(outcome.failureReason()) : Optional.empty();
     }
 
     private static PromiseReply expectedPromise(StatusReply status) {
@@ -108,7 +108,7 @@ final class Elections implements Election.Coordinator {
     /// Runs an election to its end.
     ///
     /// @throws IOException if the group did not answer
-    Election.Result run(Shard shard, Ballot.Candidacy candidacy) throws IOException {
+    Election.Result runElection(Shard shard, Ballot.Candidacy candidacy) throws IOException {
         var requests = new Requests();
         var election = new Election(this, requests, events, clock, shard, candidacy);
         for (election.tick(); election.result() == null; election.tick()) {
@@ -129,11 +129,11 @@ final class Elections implements Election.Coordinator {
     static boolean isObsolete(Shard atStart, List<Shard> retainedVersions, long electionEpoch, Shard current) {
         return current.epoch() < atStart.epoch()
                 || current.epoch() > electionEpoch
-                || isMuchLarger(atStart, current)
-                || retainedVersions.stream().anyMatch(later -> isMuchLarger(later, current));
+                || isMuchLargerThanCurrent(atStart, current)
+                || retainedVersions.stream().anyMatch(later -> isMuchLargerThanCurrent(later, current));
     }
 
-    static boolean isMuchLarger(Shard retained, Shard current) {
+    static boolean isMuchLargerThanCurrent(Shard retained, Shard current) {
         return retained.nodes().size() > 2 * current.nodes().size() + 1
                 || retained.entry().getSerializedSize() > 2 * current.entry().getSerializedSize() + SMALL_SHARD_BYTES;
     }
@@ -150,7 +150,7 @@ final class Elections implements Election.Coordinator {
 
     @Override
     public boolean isDown(NodeEntry node, Shard shard) {
-        return health.of(node, shard).isDown();
+        return health.verdictFor(node, shard).isSubjectivelyDown();
     }
 
     @Override
@@ -186,14 +186,14 @@ final class Elections implements Election.Coordinator {
     /// The requests of one election. Only promises are requested in parallel.
     private final class Requests implements Election.Transport {
         private final Thread electionThread = Thread.currentThread();
-        private final Queue<Step> steps = new ConcurrentLinkedQueue<>();
+        private final Queue<Step> pendingCallbacks = new ConcurrentLinkedQueue<>();
 
         /// Passes on the next reply, if there is one within a tick.
         void deliverNextReply() throws IOException {
-            if (steps.isEmpty()) {
-                clock.parkNs(this, Election.TICK_NS);
+            if (pendingCallbacks.isEmpty()) {
+                clock.parkNs(this, Election.TICK_INTERVAL_NS);
             }
-            var next = steps.poll();
+            var next = pendingCallbacks.poll();
             if (next != null) {
                 next.run();
             }
@@ -221,7 +221,7 @@ final class Elections implements Election.Coordinator {
                     // The election does without this node, or fails.
                 } finally {
                     pendingPromiseCalls.remove(recipient, call);
-                    steps.add(step);
+                    pendingCallbacks.add(step);
                     LockSupport.unpark(electionThread);
                 }
             }));
@@ -229,10 +229,10 @@ final class Elections implements Election.Coordinator {
 
         @Override
         public void promote(Shard shard, NodeEntry node, LeadRequest request, Consumer<LeadReply> callback) {
-            steps.add(() -> callback.accept(sendLeadRequest(shard, node, request)));
+            pendingCallbacks.add(() -> callback.accept(sendPromotionRequest(shard, node, request)));
         }
 
-        private LeadReply sendLeadRequest(Shard shard, NodeEntry node, LeadRequest request) {
+        private LeadReply sendPromotionRequest(Shard shard, NodeEntry node, LeadRequest request) {
             try {
                 return channels.nodeStub(shard, node, PROMOTE_TIMEOUT_MS).lead(request);
             } catch (StatusRuntimeException unanswered) {
@@ -244,7 +244,7 @@ final class Elections implements Election.Coordinator {
 
         @Override
         public void propose(ControlEntry.Builder entry, Consumer<ControlOutcome> callback) {
-            steps.add(() -> callback.accept(group.propose(entry)));
+            pendingCallbacks.add(() -> callback.accept(group.commitAndAwaitApplied(entry)));
         }
     }
 }

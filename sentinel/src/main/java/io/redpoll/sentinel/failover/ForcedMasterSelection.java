@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 record ForcedMasterSelection(@Nullable NodeEntry successor, String explanation) {
     /// @param answers replies of the shard's nodes, by id, without nodes that do not answer
     /// @param requestedNodeId id of the requested node; null for the best one except the master
-    static ForcedMasterSelection of(Shard shard, Map<String, StatusReply> answers, @Nullable String requestedNodeId) {
+    static ForcedMasterSelection choose(
+            Shard shard, Map<String, StatusReply> answers, @Nullable String requestedNodeId) {
         var best = answers.values().stream()
                 .filter(status -> requestedNodeId != null
                         || !status.getNodeId().equals(shard.master().getId()))

@@ -37,11 +37,11 @@ final class HandOver {
     static final int LOCK_WAIT_MS_MAX = 5_000;
 
     private static final int WRITE_PAUSE_MS = 2_000;
-    private static final int CATCH_UP_MS_MAX = 1_500;
+    private static final int CATCH_UP_TIMEOUT_MS = 1_500;
     private static final int REPLY_TIMEOUT_MS = 500;
 
     /// `replica-priority` decides only among replicas that are at most this many bytes behind the best one.
-    private static final long CATCH_UP_BYTES_MAX = 1 << 20;
+    private static final long CANDIDATE_LAG_BYTES_MAX = 1 << 20;
 
     private final Supplier<ControlState> state;
     private final RpcChannels channels;
@@ -50,7 +50,7 @@ final class HandOver {
 
     private @Nullable NodeEntry successor;
     private String failureReason = "";
-    private String lossWarning = "";
+    private String dataLossWarning = "";
 
     HandOver(Supplier<ControlState> state, RpcChannels channels, HandOverRequest request, MonotonicClock clock) {
         this.state = state;
@@ -78,9 +78,9 @@ final class HandOver {
         return request.getGoal() == HandOverGoal.TO_LEAD;
     }
 
-    boolean tryPrepare(Shard shard) {
+    boolean tryPrepareSuccessor(Shard shard) {
         if (request.getForce()) {
-            return tryPrepareForced(shard);
+            return tryPrepareForcedSuccessor(shard);
         }
         if (shard.isStandalone() && hasDivergedReplica(shard)) {
             failureReason = "NOGOODSLAVE a replica has other data after a manual REPLICAOF, try again";
@@ -91,7 +91,7 @@ final class HandOver {
             failureReason = "NOGOODSLAVE No suitable replica to promote";
             return false;
         }
-        if (shard.strictReplicas() > 0 && countCaughtUpVoters(shard) < shard.votesNeeded()) {
+        if (shard.strictReplicaCount() > 0 && countCaughtUpVoters(shard) < shard.votesNeeded()) {
             failureReason = "replication-mode strict: too few nodes answer for an election, so the master stays";
             return false;
         }
@@ -134,15 +134,15 @@ final class HandOver {
         }
     }
 
-    private boolean tryPrepareForced(Shard shard) {
+    private boolean tryPrepareForcedSuccessor(Shard shard) {
         var answers = fetchStatuses(shard, shard.nodes().stream());
-        var choice = ForcedMasterSelection.of(shard, answers, isPromotionRequest() ? request.getNodeId() : null);
+        var choice = ForcedMasterSelection.choose(shard, answers, isPromotionRequest() ? request.getNodeId() : null);
         successor = choice.successor();
         if (successor == null) {
             failureReason = choice.explanation();
             return false;
         }
-        lossWarning = choice.explanation();
+        dataLossWarning = choice.explanation();
         return true;
     }
 
@@ -154,7 +154,7 @@ final class HandOver {
         var candidates = fetchStatuses(shard, asked).values().stream()
                 .filter(StatusReply::getCaughtUp)
                 .filter(status -> !shard.isUnrelatedShardId(status.getShardId()))
-                .filter(status -> isPromotionRequest() || ReplicaPriority.isEligible(status, shard))
+                .filter(status -> isPromotionRequest() || ReplicaPriority.isEligibleForPromotion(status, shard))
                 .toList();
         return bestCandidate(candidates).flatMap(status -> shard.node(status.getNodeId()));
     }
@@ -169,7 +169,7 @@ final class HandOver {
                 .orElse(0);
         return candidates.stream()
                 .max(Comparator.<StatusReply, Boolean>comparing(status -> status.getDurableOffset() > 0)
-                        .thenComparing(status -> furthest - status.getPosition().getOffset() <= CATCH_UP_BYTES_MAX)
+                        .thenComparing(status -> furthest - status.getPosition().getOffset() <= CANDIDATE_LAG_BYTES_MAX)
                         .thenComparingInt(status -> ReplicaPriority.preferenceRank(ReplicaPriority.of(status)))
                         .thenComparingLong(status -> status.getPosition().getOffset()));
     }
@@ -190,7 +190,7 @@ final class HandOver {
     private Optional<StatusReply> fetchStatus(Shard shard, NodeEntry node) {
         if (state.get()
                 .shard(shard.name())
-                .filter(now -> !Elections.isMuchLarger(shard, now))
+                .filter(now -> !Elections.isMuchLargerThanCurrent(shard, now))
                 .isEmpty()) {
             return Optional.empty();
         }
@@ -212,7 +212,7 @@ final class HandOver {
     }
 
     private boolean awaitCatchUp(Shard shard, NodeEntry node, Position position) {
-        long deadline = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(CATCH_UP_MS_MAX);
+        long deadline = clock.nowNs() + TimeUnit.MILLISECONDS.toNanos(CATCH_UP_TIMEOUT_MS);
         long missingBytes = Long.MAX_VALUE;
         while (clock.nowNs() - deadline < 0) {
             var status = channels.nodeStub(shard, node, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
@@ -223,18 +223,18 @@ final class HandOver {
             clock.parkNs(this, TimeUnit.MILLISECONDS.toNanos(2));
         }
         failureReason =
-                "NOGOODSLAVE the replica still lacks " + missingBytes + " bytes after " + CATCH_UP_MS_MAX + " ms";
+                "NOGOODSLAVE the replica still lacks " + missingBytes + " bytes after " + CATCH_UP_TIMEOUT_MS + " ms";
         return false;
     }
 
     /// Limits the election to the chosen successor. Call it only after `tryPrepare` has succeeded.
     Ballot.Candidacy candidacy() {
-        return Ballot.Candidacy.of(Objects.requireNonNull(successor).getId(), request.getForce());
+        return Ballot.Candidacy.onlyNode(Objects.requireNonNull(successor).getId(), request.getForce());
     }
 
     /// Which writes may be lost by a forced change; empty if none.
-    String lossWarning() {
-        return lossWarning;
+    String dataLossWarning() {
+        return dataLossWarning;
     }
 
     String failureReasonOr(String fallback) {

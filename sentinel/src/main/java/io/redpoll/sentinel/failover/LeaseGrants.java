@@ -37,7 +37,7 @@ final class LeaseGrants implements Leases {
     private static final int REPLICA_TERMS_NODES_MAX = 100;
     private static final int REPLICA_TERMS_BYTES_MAX = 4 << 10;
 
-    private static final long NO_TERM = -1;
+    private static final long NO_RAFT_TERM = -1;
 
     private final ControlGroup group;
     private final Health health;
@@ -48,43 +48,43 @@ final class LeaseGrants implements Leases {
     private final Set<String> nodesAwaitingCommit = ConcurrentHashMap.newKeySet();
 
     /// The ids of the masters whose `cluster-node-timeout` the log has called overridden.
-    private final Set<String> mastersWarnedOfTimeout = ConcurrentHashMap.newKeySet();
+    private final Set<String> mastersWarnedOfTimeoutOverride = ConcurrentHashMap.newKeySet();
 
     private final ReentrantLock committing = new ReentrantLock();
 
     /// When the last successful commit began.
     @GuardedBy("committing")
-    private long lastCommitBeganNs;
+    private long lastCommitStartedAtNs;
 
     /// When the last lease was granted, by the shard's name.
     @GuardedBy("this")
-    private final Map<String, Long> grantedAtNs = new HashMap<>();
+    private final Map<String, Long> lastGrantAtNsByShard = new HashMap<>();
 
     @GuardedBy("this")
-    private long leaderTerm = NO_TERM;
+    private long raftLeaderTerm = NO_RAFT_TERM;
 
-    /// The latest time of a lease that is not in [#grantedAtNs], such as one of a former leader.
+    /// The latest time of a lease that is not in [#lastGrantAtNsByShard], such as one of a former leader.
     @GuardedBy("this")
-    private long otherGrantsUntilNs;
+    private long lastUntrackedGrantAtNs;
 
     LeaseGrants(ControlGroup group, Health health, Events events, MonotonicClock clock) {
         this.group = group;
         this.health = health;
         this.events = events;
         this.clock = clock;
-        this.lastCommitBeganNs = clock.nowNs();
+        this.lastCommitStartedAtNs = clock.nowNs();
     }
 
     /// Whether this sentinel leads the group. Notes since when it does, so it should be called regularly.
-    synchronized boolean checkLeadership() {
+    synchronized boolean refreshAndCheckLeadership() {
         long term = group.term();
         boolean leads = group.isLeader() && term == group.term();
-        if (leads && term != leaderTerm) {
-            otherGrantsUntilNs = clock.nowNs();
-            grantedAtNs.clear();
+        if (leads && term != raftLeaderTerm) {
+            lastUntrackedGrantAtNs = clock.nowNs();
+            lastGrantAtNsByShard.clear();
             events.logNotice("This sentinel is the Raft leader in term " + term);
         }
-        leaderTerm = leads ? term : NO_TERM;
+        raftLeaderTerm = leads ? term : NO_RAFT_TERM;
         return leads;
     }
 
@@ -92,18 +92,18 @@ final class LeaseGrants implements Leases {
     /// lease then counts for all shards that have none.
     synchronized void forgetRemovedShards() {
         var state = group.state();
-        mastersWarnedOfTimeout.removeIf(id -> state.node(id).isEmpty());
-        for (var grants = grantedAtNs.entrySet().iterator(); grants.hasNext(); ) {
+        mastersWarnedOfTimeoutOverride.removeIf(id -> state.node(id).isEmpty());
+        for (var grants = lastGrantAtNsByShard.entrySet().iterator(); grants.hasNext(); ) {
             var grant = grants.next();
             if (state.shard(grant.getKey()).filter(shard -> !isAlias(shard)).isEmpty()) {
-                otherGrantsUntilNs += Math.max(0, grant.getValue() - otherGrantsUntilNs);
+                lastUntrackedGrantAtNs += Math.max(0, grant.getValue() - lastUntrackedGrantAtNs);
                 grants.remove();
             }
         }
     }
 
     @Override
-    public Optional<LeaseTerms> terms(Shard shard, String nodeId) {
+    public Optional<LeaseTerms> termsFor(Shard shard, String nodeId) {
         boolean isMaster = shard.master().getId().equals(nodeId);
         // Outside a cluster, Redis Sentinels may promote a replica, which then could not get a lease.
         boolean isOnlyForMaster = shard.isStandalone() || shard.nodes().size() > REPLICA_TERMS_NODES_MAX;
@@ -130,7 +130,7 @@ final class LeaseGrants implements Leases {
 
     /// Whether a master that is cut off stops acknowledging writes, so that it may be replaced while it is only silent.
     /// It may not have heard that its cluster has grown beyond two nodes.
-    boolean stopsWhenCutOff(Shard shard) {
+    boolean masterStopsWritesIfIsolated(Shard shard) {
         var last = health.lastObservation(shard.master());
         boolean hasNoTerms = last != null
                 && last.status().getRole() == Role.MASTER
@@ -174,7 +174,8 @@ final class LeaseGrants implements Leases {
         boolean isNew = last != null
                 && !last.status().getCaughtUp()
                 && last.status().getPosition().getEpoch() == 0;
-        return !isNew && !(shard.isStandalone() && health.of(node, shard).isDown());
+        return !isNew
+                && !(shard.isStandalone() && health.verdictFor(node, shard).isSubjectivelyDown());
     }
 
     private void logOverriddenTimeout(Shard shard) {
@@ -182,7 +183,7 @@ final class LeaseGrants implements Leases {
         int timeoutMs = master.getNodeTimeoutMs();
         if (timeoutMs != 0
                 && timeoutMs != shard.directives().downAfterMs()
-                && mastersWarnedOfTimeout.add(master.getId())) {
+                && mastersWarnedOfTimeoutOverride.add(master.getId())) {
             events.logWarning("cluster-node-timeout " + timeoutMs + " of " + master.getHost() + ":" + master.getPort()
                     + " has no effect, because the sentinels have down-after-milliseconds "
                     + shard.directives().downAfterMs() + " for " + shard.name());
@@ -210,10 +211,10 @@ final class LeaseGrants implements Leases {
 
     /// Like [#tryGrant], if this sentinel has applied an entry that was proposed after the request.
     synchronized boolean grantAfterCommit(String shardName, String nodeId) {
-        if (!checkLeadership() || !mayGrant(shardName, nodeId)) {
+        if (!refreshAndCheckLeadership() || !mayGrant(shardName, nodeId)) {
             return false;
         }
-        grantedAtNs.put(shardName, clock.nowNs());
+        lastGrantAtNsByShard.put(shardName, clock.nowNs());
         return true;
     }
 
@@ -231,10 +232,10 @@ final class LeaseGrants implements Leases {
         long calledAtNs = clock.nowNs();
         committing.lock();
         try {
-            if (lastCommitBeganNs - calledAtNs <= 0) {
+            if (lastCommitStartedAtNs - calledAtNs <= 0) {
                 long fromNs = clock.nowNs();
                 group.catchUp();
-                lastCommitBeganNs = fromNs;
+                lastCommitStartedAtNs = fromNs;
             }
         } finally {
             committing.unlock();
@@ -248,12 +249,12 @@ final class LeaseGrants implements Leases {
     synchronized long formerLeasesExpiryNs(Shard shard, long renewedAtNs) {
         long nowNs = clock.nowNs();
         // Another leader may have granted a lease until the appointment, and so may this one until it has applied it.
-        boolean isKnown = checkLeadership()
+        boolean isKnown = refreshAndCheckLeadership()
                 && group.state()
                         .shard(shard.name())
                         .filter(now -> now.epoch() > shard.epoch())
                         .isPresent();
-        long grantAgeNs = isKnown ? nowNs - grantedAtNs.getOrDefault(shard.name(), otherGrantsUntilNs) : 0;
+        long grantAgeNs = isKnown ? nowNs - lastGrantAtNsByShard.getOrDefault(shard.name(), lastUntrackedGrantAtNs) : 0;
         return nowNs - Math.min(grantAgeNs, nowNs - renewedAtNs) + TimeUnit.MILLISECONDS.toNanos(longestLeaseMs(shard));
     }
 

@@ -66,7 +66,7 @@ final class Promises {
 
     /// Whether the election need not wait for more replies. A master that answers again meanwhile is asked as well, so
     /// that it can stay the master.
-    boolean areCollected() {
+    boolean hasEnoughReplies() {
         if (!pendingNodes.isEmpty() && (hasAskedRecently() || needsSlowNode())) {
             return false;
         }
@@ -118,7 +118,7 @@ final class Promises {
         pendingNodes.add(node);
         isMasterAsked |= node.equals(shard.master());
         lastRequestAtNs = clock.nowNs();
-        transport.requestPromise(shard, node, ballot.promiseRequest(), timeoutMs, reply -> onReply(node, reply));
+        transport.requestPromise(shard, node, ballot.buildPromiseRequest(), timeoutMs, reply -> onReply(node, reply));
     }
 
     private void onReply(NodeEntry node, @Nullable PromiseReply reply) {
@@ -136,8 +136,8 @@ final class Promises {
     }
 
     /// Whether each former master has promised or crashed.
-    boolean haveMastersStopped() {
-        return possibleMasters().stream().allMatch(this::hasStopped);
+    boolean haveAllPossibleMastersStopped() {
+        return possibleMasters().stream().allMatch(this::hasPromisedOrCrashed);
     }
 
     /// The nodes that may act as master. If the last election was interrupted, that is not only the master in the map.
@@ -148,7 +148,7 @@ final class Promises {
         return wasPromoted ? List.of(shard.master()) : shard.nodes();
     }
 
-    private boolean hasStopped(NodeEntry node) {
+    private boolean hasPromisedOrCrashed(NodeEntry node) {
         var reply = replies.get(node.getId());
         return (reply != null && reply.getPromisedEpoch() >= ballot.epoch())
                 || crashedNodes.contains(node)

@@ -43,13 +43,13 @@ final class ReplicaDiscovery {
     private static final int WARNINGS_MAX = 4096;
 
     /// By this time after its start, a master has heard from the replicas that are running.
-    private static final int REPLICAS_RETRY_MS_MAX = 2_500;
+    private static final int REPLICA_RECONNECT_WAIT_MS = 2_500;
 
     private final ControlGroup group;
     private final RpcChannels channels;
     private final Health health;
     private final Events events;
-    private final Function<Shard, Authority> authority;
+    private final Function<Shard, Authority> authorityByShard;
     private final MonotonicClock clock;
 
     /// The hash codes of the warnings that were logged.
@@ -60,18 +60,18 @@ final class ReplicaDiscovery {
             RpcChannels channels,
             Health health,
             Events events,
-            Function<Shard, Authority> authority,
+            Function<Shard, Authority> authorityByShard,
             MonotonicClock clock) {
         this.group = group;
         this.channels = channels;
         this.health = health;
         this.events = events;
-        this.authority = authority;
+        this.authorityByShard = authorityByShard;
         this.clock = clock;
     }
 
     /// Changes when the addresses do that [#discoverNodes] would look at. Does not block.
-    int candidatesHash(Shard shard) {
+    int hashOfCandidateAddresses(Shard shard) {
         var master = shard.master();
         return master.getId().isEmpty() && health.lastObservation(master) != null
                 ? master.hashCode()
@@ -93,7 +93,7 @@ final class ReplicaDiscovery {
         infoPermissionRefusal(shard)
                 .filter(this::isNewWarning)
                 .ifPresent(text -> events.logNotice(shard.name() + ": " + text));
-        var addresses = new ArrayList<>(listedReplicas(shard));
+        var addresses = new ArrayList<>(replicasListedInInfo(shard));
         if (wasSlow) {
             Collections.shuffle(addresses);
         }
@@ -101,13 +101,13 @@ final class ReplicaDiscovery {
             boolean known = shard.nodes().stream()
                     .anyMatch(node -> node.getHost().equals(address.getHost())
                             && node.getPort() == address.getPort()
-                            && !health.of(node, shard).isDown());
+                            && !health.verdictFor(node, shard).isSubjectivelyDown());
             if (!known && !isSlow.getAsBoolean()) {
                 identifyReplica(shard, address);
             }
         }
         for (var node : shard.nodes()) {
-            if (health.isReplaced(node) && authority.apply(shard) != Authority.NONE && !isSlow.getAsBoolean()) {
+            if (health.isReplaced(node) && authorityByShard.apply(shard) != Authority.NONE && !isSlow.getAsBoolean()) {
                 handleReplacementNode(shard, node, isSlow);
             }
         }
@@ -122,7 +122,7 @@ final class ReplicaDiscovery {
     }
 
     private void identifyMaster(Shard shard) throws IOException {
-        var observation = health.of(shard.master(), shard).observation();
+        var observation = health.verdictFor(shard.master(), shard).observation();
         if (observation == null) {
             return;
         }
@@ -132,13 +132,13 @@ final class ReplicaDiscovery {
                     .filter(this::isNewWarning)
                     .ifPresent(text -> events.logWarning(shard.name() + ": " + text));
         } else if (mayHaveLostWrites(status) || awaitsElectionResult(status)) {
-            var master = fetchStatus(shard, shard.master()).filter(ReplicaDiscovery::isMaster);
+            var master = fetchStatus(shard, shard.master()).filter(ReplicaDiscovery::isLatestMaster);
             if (master.isPresent()) {
                 tryRecordMaster(shard, shard.master(), master.get(), Stream.empty());
             } else if (awaitsElectionResult(status)) {
                 recordMasterOfReplica(shard, status.getNodeId());
             }
-        } else if (Diagnosis.isOrWasMaster(status) || (hasNeverHadMaster(status) && isItsMasterNewReplica(shard))) {
+        } else if (Diagnosis.isOrWasMaster(status) || (hasNeverHadMaster(status) && replicatesFromNewReplica(shard))) {
             recordNode(
                     shard, shard.master().toBuilder().setId(status.getNodeId()).build());
         } else if (!hasNeverHadMaster(status)) {
@@ -160,7 +160,7 @@ final class ReplicaDiscovery {
 
     /// Whether a node is the last master. One that awaits the result of an election counts only after replicas have
     /// returned to it, because otherwise another node may be their master.
-    private static boolean isMaster(StatusReply status) {
+    private static boolean isLatestMaster(StatusReply status) {
         return Diagnosis.isOrWasMaster(status)
                 || (awaitsElectionResult(status) && status.getRefusedReplicasCount() > 0);
     }
@@ -174,7 +174,7 @@ final class ReplicaDiscovery {
             throws IOException {
         var replicas = new LinkedHashMap<String, NodeEntry>();
         if (mayHaveLostWrites(master) || awaitsElectionResult(master)) {
-            if (master.getLinkDownMs() < REPLICAS_RETRY_MS_MAX) {
+            if (master.getLinkDownMs() < REPLICA_RECONNECT_WAIT_MS) {
                 return false;
             }
             var shards = group.state().shards();
@@ -192,7 +192,7 @@ final class ReplicaDiscovery {
                     .filter(replica -> shards.stream().noneMatch(other -> hasConflictingId(replica, shard, other)))
                     .forEach(replica -> replicas.put(replica.getId(), replica));
         }
-        return propose(
+        return proposeDiscoveredNodes(
                 shard,
                 Learn.newBuilder()
                         .setNode(address.toBuilder().setId(master.getNodeId()))
@@ -207,7 +207,7 @@ final class ReplicaDiscovery {
         if (address.isEmpty()) {
             return; // its INFO has not been read yet
         }
-        var status = fetchStatus(shard, address.get()).filter(ReplicaDiscovery::isMaster);
+        var status = fetchStatus(shard, address.get()).filter(ReplicaDiscovery::isLatestMaster);
         if (status.isEmpty()) {
             if (isNewWarning(shard.name())) {
                 events.logNotice(text + ", and the master that it names does not answer or does not lead");
@@ -262,9 +262,10 @@ final class ReplicaDiscovery {
         }
         boolean areKnown = !shard.replicas().isEmpty();
         var first = Optional.<String>empty();
-        for (var replica : areKnown ? shard.replicas() : listedReplicas(shard)) {
-            var reason =
-                    areKnown ? refusalMessage(replica, health.refusalReason(replica)) : askForRefusal(shard, replica);
+        for (var replica : areKnown ? shard.replicas() : replicasListedInInfo(shard)) {
+            var reason = areKnown
+                    ? refusalMessage(replica, health.refusalReason(replica))
+                    : fetchRefusalReason(shard, replica);
             if (reason.isEmpty()) {
                 return reason;
             }
@@ -287,7 +288,7 @@ final class ReplicaDiscovery {
                 : Optional.empty();
     }
 
-    private Optional<String> askForRefusal(Shard shard, NodeEntry replica) {
+    private Optional<String> fetchRefusalReason(Shard shard, NodeEntry replica) {
         try {
             var ignored =
                     channels.nodeStub(shard, replica, REPLY_TIMEOUT_MS).status(StatusRequest.getDefaultInstance());
@@ -297,7 +298,7 @@ final class ReplicaDiscovery {
         }
     }
 
-    private List<NodeEntry> listedReplicas(Shard shard) {
+    private List<NodeEntry> replicasListedInInfo(Shard shard) {
         return health.replicationInfo(shard.master()).replicas();
     }
 
@@ -308,7 +309,7 @@ final class ReplicaDiscovery {
 
     /// Whether the master of the monitored node is a new replica, too. If all nodes are configured as replicas, none
     /// is the master until the sentinels appoint the monitored one.
-    private boolean isItsMasterNewReplica(Shard shard) {
+    private boolean replicatesFromNewReplica(Shard shard) {
         return health.replicationInfo(shard.master())
                 .master()
                 .flatMap(node -> fetchStatus(shard, node))
@@ -356,7 +357,7 @@ final class ReplicaDiscovery {
                 recordNode(shard, node); // removes the old one
             }
         } else if (isOldMaster) {
-            if (shard.strictReplicas() == 0
+            if (shard.strictReplicaCount() == 0
                     && shard.replicas().stream().allMatch(each -> !isSlow.getAsBoolean() && hasNoData(shard, each))) {
                 recordNode(shard, node);
             }
@@ -374,7 +375,7 @@ final class ReplicaDiscovery {
     }
 
     private boolean hasActiveMaster(Shard shard) {
-        var master = health.of(shard.master(), shard);
+        var master = health.verdictFor(shard.master(), shard);
         return Diagnosis.hasActiveMaster(shard, master, master.observation());
     }
 
@@ -403,13 +404,13 @@ final class ReplicaDiscovery {
         }
         return !other.master().getId().equals(shard.master().getId())
                 && other.node(replica.getId())
-                        .filter(known -> !health.of(known, other).isDown())
+                        .filter(known -> !health.verdictFor(known, other).isSubjectivelyDown())
                         .isPresent();
     }
 
     private void recordNode(Shard shard, NodeEntry node) throws IOException {
         boolean isNew = shard.node(node.getId()).isEmpty();
-        if (propose(shard, Learn.newBuilder().setNode(node)) && isNew) {
+        if (proposeDiscoveredNodes(shard, Learn.newBuilder().setNode(node)) && isNew) {
             Optional.of(group.state())
                     .flatMap(state -> state.shard(shard.name()))
                     .ifPresent(now -> events.logNotice(now.name() + " has node " + node.getHost() + ":" + node.getPort()
@@ -418,8 +419,8 @@ final class ReplicaDiscovery {
     }
 
     /// @return whether the group has accepted it
-    private boolean propose(Shard shard, Learn.Builder learn) throws IOException {
-        var outcome = group.propose(ControlEntry.newBuilder().setLearn(learn.setShard(shard.name())));
+    private boolean proposeDiscoveredNodes(Shard shard, Learn.Builder learn) throws IOException {
+        var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder().setLearn(learn.setShard(shard.name())));
         if (!outcome.getAccepted() && isNewWarning(shard.name() + outcome.getReason())) {
             var node = learn.getNode();
             events.logWarning(shard.name() + ": cannot monitor " + node.getHost() + ":" + node.getPort() + ": "

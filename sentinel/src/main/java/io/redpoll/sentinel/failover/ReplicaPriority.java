@@ -21,8 +21,8 @@ public final class ReplicaPriority {
     }
 
     /// Whether the sentinels may choose a replica.
-    static boolean isEligible(StatusReply status, Shard shard) {
-        return of(status) > 0 || shard.strictReplicas() > 0;
+    static boolean isEligibleForPromotion(StatusReply status, Shard shard) {
+        return of(status) > 0 || shard.strictReplicaCount() > 0;
     }
 
     /// The higher, the more a node is preferred; lowest for priority 0.

@@ -32,7 +32,7 @@ public final class ReplicaReconfiguration {
     private static final long RETRY_INTERVAL_NS = TimeUnit.SECONDS.toNanos(1);
 
     /// The last call that has told a replica to follow. It may have ended.
-    private record FollowCall(long beganNs, Context.CancellableContext context) {}
+    private record FollowCall(long startedAtNs, Context.CancellableContext context) {}
 
     private final RpcChannels channels;
     private final Events events;
@@ -46,7 +46,7 @@ public final class ReplicaReconfiguration {
     }
 
     /// Tells replicas to follow the master, if they do not. Does not wait for their replies.
-    void reconfigure(Shard shard, Function<NodeEntry, Verdict> verdicts) {
+    void reconfigureStrayReplicas(Shard shard, Function<NodeEntry, Verdict> verdicts) {
         forgetFormerNodes(shard);
         var replicas = shard.replicas().stream()
                 .flatMap(replica -> Stream.ofNullable(verdicts.apply(replica).observation()))
@@ -58,7 +58,7 @@ public final class ReplicaReconfiguration {
                 .filter(status -> status.getLinkDownMs() < shard.directives().failoverTimeoutMs())
                 .count();
         long linked = replicas.stream().filter(StatusReply::getLinkUp).count();
-        boolean isLimited = shard.isStandalone() && linked >= shard.strictReplicas();
+        boolean isLimited = shard.isStandalone() && linked >= shard.strictReplicaCount();
         for (var replica : shard.replicas()) {
             var observation = verdicts.apply(replica).observation();
             if (observation == null
@@ -77,7 +77,7 @@ public final class ReplicaReconfiguration {
 
     private boolean wasJustReconfigured(NodeEntry replica, Observation observation) {
         var call = lastFollowCalls.get(replica.getId());
-        return call != null && observation.askedAtNs() - call.beganNs() < RETRY_INTERVAL_NS;
+        return call != null && observation.requestedAtNs() - call.startedAtNs() < RETRY_INTERVAL_NS;
     }
 
     /// Tells the given nodes to follow the master. Called after an election, when the last heartbeat results are out of

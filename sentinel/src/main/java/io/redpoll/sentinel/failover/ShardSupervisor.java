@@ -33,14 +33,14 @@ import org.jspecify.annotations.Nullable;
 /// Monitors one shard while this sentinel leads the group, and runs one election or hand-over at a time.
 final class ShardSupervisor {
     private static final Logger LOG = Logger.getLogger(ShardSupervisor.class.getName());
-    private static final long RETRY_NS_MIN = TimeUnit.MILLISECONDS.toNanos(100);
-    private static final long RETRY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long RETRY_DELAY_NS_MIN = TimeUnit.MILLISECONDS.toNanos(100);
+    private static final long RETRY_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(2);
 
     /// After a failure of a whole shard, how long it waits for the nodes that may have the last writes.
     private static final long NODE_RETURN_WAIT_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     /// How long a caller waits for the election of a hand-over. Few callers can wait, and a lease can last weeks.
-    private static final long HAND_OVER_SECONDS_MAX = 60;
+    private static final long HAND_OVER_TIMEOUT_SECONDS = 60;
 
     private final String shardName;
     private final ControlGroup group;
@@ -49,7 +49,7 @@ final class ShardSupervisor {
     private final Elections elections;
     private final ReplicaReconfiguration reconfiguration;
     private final FailoverCounts failoverCounts;
-    private final Function<Shard, Authority> authority;
+    private final Function<Shard, Authority> authorityByShard;
     private final MonotonicClock clock;
 
     /// Not a lock, because a hand-over passes it to the thread of its election.
@@ -61,14 +61,14 @@ final class ShardSupervisor {
     private volatile long lastActionAtNs;
 
     private volatile long retryAtNs;
-    private volatile long retryDelayNs = RETRY_NS_MIN;
+    private volatile long retryDelayNs = RETRY_DELAY_NS_MIN;
     private volatile String lastWarning = "";
 
     /// The last epoch that has got a master from this supervisor, which may fail before its next heartbeat.
-    private volatile long electedEpoch;
+    private volatile long lastElectedEpoch;
 
     /// When the supervisor began to wait for a node's return; null if it is not waiting.
-    private volatile @Nullable Long awaitingSinceNs;
+    private volatile @Nullable Long awaitingNodeSinceNs;
 
     /// @param changedAtNs when the group last changed its state, possibly for an action of the former leader
     ShardSupervisor(
@@ -79,10 +79,10 @@ final class ShardSupervisor {
             Elections elections,
             ReplicaReconfiguration reconfiguration,
             FailoverCounts failoverCounts,
-            Function<Shard, Authority> authority,
+            Function<Shard, Authority> authorityByShard,
             MonotonicClock clock,
             long changedAtNs) {
-        this.authority = authority;
+        this.authorityByShard = authorityByShard;
         this.shardName = shardName;
         this.group = group;
         this.health = health;
@@ -112,11 +112,11 @@ final class ShardSupervisor {
         switch (diagnose(shard)) {
             case HEALTHY -> {
                 lastWarning = "";
-                retryDelayNs = RETRY_NS_MIN;
-                if (authority.apply(shard) != Authority.NONE) {
-                    reconfiguration.reconfigure(shard, node -> verdictSinceLastAction(shard, node));
+                retryDelayNs = RETRY_DELAY_NS_MIN;
+                if (authorityByShard.apply(shard) != Authority.NONE) {
+                    reconfiguration.reconfigureStrayReplicas(shard, node -> verdictSinceLastAction(shard, node));
                 }
-                if (isKeptEpochSuperseded(shard) || newShardId(shard).isPresent()) {
+                if (isPreservedEpochSuperseded(shard) || changedShardId(shard).isPresent()) {
                     startAction();
                 }
                 return true;
@@ -140,18 +140,21 @@ final class ShardSupervisor {
 
     private Diagnosis diagnose(Shard shard) {
         var diagnosis = Diagnosis.of(
-                shard, node -> verdictSinceLastAction(shard, node), lastKnownOfMaster(shard), authority.apply(shard));
+                shard,
+                node -> verdictSinceLastAction(shard, node),
+                lastKnownMasterState(shard),
+                authorityByShard.apply(shard));
         if (diagnosis == Diagnosis.HEALTHY
                 || shard.nodes().stream()
-                        .allMatch(node -> health.of(node, shard).isDown())) {
-            awaitingSinceNs = null;
+                        .allMatch(node -> health.verdictFor(node, shard).isSubjectivelyDown())) {
+            awaitingNodeSinceNs = null;
         }
         if (diagnosis.afterWaitTimeout() == diagnosis) {
             return diagnosis;
         }
-        var sinceNs = awaitingSinceNs;
+        var sinceNs = awaitingNodeSinceNs;
         if (sinceNs == null) {
-            awaitingSinceNs = clock.nowNs();
+            awaitingNodeSinceNs = clock.nowNs();
             var awaited = diagnosis == Diagnosis.AWAIT_MASTER
                     ? "master " + shard.master().getHost() + ":"
                             + shard.master().getPort()
@@ -165,20 +168,20 @@ final class ShardSupervisor {
     }
 
     /// A master that this sentinel has never heard may have been active, and may have failed long ago.
-    private Diagnosis.LastKnown lastKnownOfMaster(Shard shard) {
+    private Diagnosis.LastKnown lastKnownMasterState(Shard shard) {
         var last = health.lastObservation(shard.master());
         return last == null
                 ? new Diagnosis.LastKnown(Long.MAX_VALUE, shard.epoch())
                 : new Diagnosis.LastKnown(
-                        TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.askedAtNs()),
-                        Math.max(electedEpoch, Diagnosis.dataEpoch(last.status())));
+                        TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.requestedAtNs()),
+                        Math.max(lastElectedEpoch, Diagnosis.dataEpoch(last.status())));
     }
 
     private Verdict verdictSinceLastAction(Shard shard, NodeEntry node) {
-        var verdict = health.of(node, shard);
+        var verdict = health.verdictFor(node, shard);
         var observation = verdict.observation();
-        return observation != null && observation.askedAtNs() - lastActionAtNs < 0
-                ? new Verdict(null, verdict.isDown(), verdict.isObjectivelyDown())
+        return observation != null && observation.requestedAtNs() - lastActionAtNs < 0
+                ? new Verdict(null, verdict.isSubjectivelyDown(), verdict.isObjectivelyDown())
                 : verdict;
     }
 
@@ -206,21 +209,21 @@ final class ShardSupervisor {
             }
             var target = group.state().aliasTarget(shard.get());
             if (target.isPresent()) {
-                copy(shard.get(), target.get());
+                copyMasterToAlias(shard.get(), target.get());
                 return;
             }
             switch (diagnose(shard.get())) {
                 case ADOPT -> adoptActiveMaster(shard.get());
                 case ELECT -> {
                     if (canCommit(shard.get()) && diagnose(shard.get()) == Diagnosis.ELECT) {
-                        tryElectMaster(shard.get(), candidacyForKeptData(shard.get()));
+                        tryElectMaster(shard.get(), candidacyPreservingData(shard.get()));
                     }
                 }
                 case KEEP_MASTER -> revertManualPromotion(shard.get());
                 case FAIL_OVER -> failOver(shard.get());
                 case HEALTHY -> {
-                    if (isKeptEpochSuperseded(shard.get())) {
-                        commitKeepData(KeepData.newBuilder());
+                    if (isPreservedEpochSuperseded(shard.get())) {
+                        commitEpochToPreserve(KeepData.newBuilder());
                     }
                     recordShardId(shard.get());
                 }
@@ -234,19 +237,19 @@ final class ShardSupervisor {
     }
 
     private boolean canCopyMasterToAlias(Shard alias, Shard target) {
-        var master = health.of(target.master(), target);
+        var master = health.verdictFor(target.master(), target);
         return target.epoch() > alias.epoch() && Diagnosis.hasActiveMaster(target, master, master.observation());
     }
 
     /// Gives an alias the result of an election. Its own elections would compete with those of the other name.
-    private void copy(Shard alias, Shard target) throws IOException {
+    private void copyMasterToAlias(Shard alias, Shard target) throws IOException {
         if (!canCopyMasterToAlias(alias, target)) {
             return;
         }
-        retryAtNs = clock.nowNs() + RETRY_NS_MIN; // in case the group refuses
+        retryAtNs = clock.nowNs() + RETRY_DELAY_NS_MIN; // in case the group refuses
         for (var node : target.nodes()) {
             if (alias.node(node.getId()).isEmpty()) {
-                group.propose(ControlEntry.newBuilder()
+                group.commitAndAwaitApplied(ControlEntry.newBuilder()
                         .setLearn(Learn.newBuilder().setShard(shardName).setNode(node)));
             }
         }
@@ -257,14 +260,14 @@ final class ShardSupervisor {
     private void adoptActiveMaster(Shard shard) throws IOException {
         var newMaster = Diagnosis.promotedReplica(shard, node -> verdictSinceLastAction(shard, node))
                 .orElse(shard.master());
-        var observation = health.of(newMaster, shard).observation();
+        var observation = health.verdictFor(newMaster, shard).observation();
         if (observation != null) {
             adoptMaster(shard, newMaster, observation.status().getPosition().getEpoch());
         }
     }
 
     private void adoptMaster(Shard shard, NodeEntry newMaster, long epoch) throws IOException {
-        group.propose(ControlEntry.newBuilder()
+        group.commitAndAwaitApplied(ControlEntry.newBuilder()
                 .setAppoint(Appoint.newBuilder()
                         .setShard(shardName)
                         .setEpoch(epoch)
@@ -272,7 +275,7 @@ final class ShardSupervisor {
                         .setAfter(shard.epoch())
                         .setVotersVersion(shard.entry().getVotersVersion())));
         if (!newMaster.getId().equals(shard.master().getId())) {
-            group.propose(ControlEntry.newBuilder()
+            group.commitAndAwaitApplied(ControlEntry.newBuilder()
                     .setInstalled(Installed.newBuilder().setShard(shardName).setEpoch(epoch)));
         }
         events.logNotice(
@@ -280,7 +283,7 @@ final class ShardSupervisor {
     }
 
     /// The shard id that a monitored master reports while it is active, if the group's state has another one.
-    private Optional<String> newShardId(Shard shard) {
+    private Optional<String> changedShardId(Shard shard) {
         if (!shard.isStandalone() || clock.nowNs() - retryAtNs < 0) {
             return Optional.empty();
         }
@@ -292,7 +295,7 @@ final class ShardSupervisor {
     }
 
     private void recordShardId(Shard shard) throws IOException {
-        var id = newShardId(shard);
+        var id = changedShardId(shard);
         if (id.isEmpty()) {
             return;
         }
@@ -300,10 +303,11 @@ final class ShardSupervisor {
                 .setShard(shardName)
                 .setEpoch(shard.epoch())
                 .setId(id.get());
-        if (group.propose(ControlEntry.newBuilder().setIdentify(identify)).getAccepted()) {
+        if (group.commitAndAwaitApplied(ControlEntry.newBuilder().setIdentify(identify))
+                .getAccepted()) {
             events.logNotice(shardName + " has the shard id " + id.get());
         } else {
-            retryAtNs = clock.nowNs() + RETRY_NS_MAX;
+            retryAtNs = clock.nowNs() + RETRY_DELAY_NS_MAX;
         }
     }
 
@@ -311,12 +315,12 @@ final class ShardSupervisor {
     /// replica's. First records in the group's state which data must be kept: if the election fails, the master may
     /// have stepped down, and another sentinel may run the next election.
     private void revertManualPromotion(Shard shard) throws IOException {
-        var observation = health.of(shard.master(), shard).observation();
+        var observation = health.verdictFor(shard.master(), shard).observation();
         if (observation == null) {
             return;
         }
         long epoch = observation.status().getPosition().getEpoch();
-        commitKeepData(KeepData.newBuilder().setEpoch(epoch));
+        commitEpochToPreserve(KeepData.newBuilder().setEpoch(epoch));
         if (tryElectMaster(shard, Ballot.Candidacy.withDataUpTo(epoch))) {
             events.logNotice(
                     shardName + ": a replica had been made a master, for instance by REPLICAOF NO ONE, and becomes a"
@@ -324,8 +328,8 @@ final class ShardSupervisor {
         }
     }
 
-    private void commitKeepData(KeepData.Builder keep) throws IOException {
-        var outcome = group.propose(ControlEntry.newBuilder().setKeep(keep.setShard(shardName)));
+    private void commitEpochToPreserve(KeepData.Builder keep) throws IOException {
+        var outcome = group.commitAndAwaitApplied(ControlEntry.newBuilder().setKeep(keep.setShard(shardName)));
         if (!outcome.getAccepted()) {
             throw new IOException("the group refused to keep the master's data: " + outcome.getReason());
         }
@@ -334,24 +338,24 @@ final class ShardSupervisor {
     /// Which nodes can win an election while the master answers. If the state records data that must be kept, only
     /// nodes with that data can win. Any node can win if the master no longer has that data, for instance because
     /// it was restarted without an append-only file.
-    private Ballot.Candidacy candidacyForKeptData(Shard shard) {
+    private Ballot.Candidacy candidacyPreservingData(Shard shard) {
         var observation = health.lastObservation(shard.master());
         if (observation == null) {
-            return Ballot.Candidacy.OPEN;
+            return Ballot.Candidacy.ANY_NODE;
         }
         long epoch = observation.status().getPosition().getEpoch();
         boolean isKept = shard.entry().hasKeptEpoch()
                 ? epoch == shard.entry().getKeptEpoch()
                 : hasSteppedDownWithoutSuccessor(shard, observation.status());
-        return isKept ? Ballot.Candidacy.withDataUpTo(epoch) : Ballot.Candidacy.OPEN;
+        return isKept ? Ballot.Candidacy.withDataUpTo(epoch) : Ballot.Candidacy.ANY_NODE;
     }
 
     /// A monitored master steps down when a replica shows it a newer epoch, even if that comes from a manual promotion
     /// that was undone since.
     private boolean hasSteppedDownWithoutSuccessor(Shard shard, StatusReply master) {
         return shard.isStandalone()
-                && shard.strictReplicas() == 0
-                && authority.apply(shard) == Authority.FULL
+                && shard.strictReplicaCount() == 0
+                && authorityByShard.apply(shard) == Authority.FULL
                 && Diagnosis.isOrWasMaster(master)
                 && !master.getMissedMaster()
                 && Diagnosis.dataEpoch(master) == shard.epoch()
@@ -362,7 +366,7 @@ final class ShardSupervisor {
     /// Whether the data that was recorded to be kept is safe now, because the shard has a master in a newer epoch.
     ///
     /// @param shard a shard that needs no action
-    private static boolean isKeptEpochSuperseded(Shard shard) {
+    private static boolean isPreservedEpochSuperseded(Shard shard) {
         return shard.entry().hasKeptEpoch() && shard.epoch() > shard.entry().getKeptEpoch();
     }
 
@@ -372,7 +376,7 @@ final class ShardSupervisor {
             return;
         }
         events.publish("+elected-leader", shard, shard.master());
-        if (tryElectMaster(shard, Ballot.Candidacy.OPEN)) {
+        if (tryElectMaster(shard, Ballot.Candidacy.ANY_NODE)) {
             events.publish("+failover-end", shard, shard.master());
         } else {
             events.publish("-failover-abort-no-good-slave", shard, shard.master());
@@ -389,7 +393,7 @@ final class ShardSupervisor {
     /// A master that is silent may only be slow. Once a replica has promised a new epoch, the master needs an
     /// election to stay. So no node is asked unless an election can have a winner and can be committed.
     private boolean mayReplaceSilentMaster(Shard shard) throws IOException {
-        var obstacle = elections.failoverObstacle(shard);
+        var obstacle = elections.reasonFailoverWouldFail(shard);
         if (obstacle.isPresent()) {
             scheduleRetry(obstacle.get());
             events.publish("-failover-abort-no-good-slave", shard, shard.master());
@@ -398,7 +402,7 @@ final class ShardSupervisor {
         if (!canCommit(shard)) {
             return false;
         }
-        if (!health.of(shard.master(), shard).isObjectivelyDown()) {
+        if (!health.verdictFor(shard.master(), shard).isObjectivelyDown()) {
             events.publish("-failover-abort-master-is-back", shard, shard.master());
             return false;
         }
@@ -420,20 +424,20 @@ final class ShardSupervisor {
     private boolean tryElectMaster(Shard shard, Ballot.Candidacy candidacy) throws IOException {
         Election.Result result;
         try {
-            result = elections.run(shard, candidacy);
+            result = elections.runElection(shard, candidacy);
         } finally {
             lastActionAtNs = clock.nowNs();
         }
         var newMaster = result.master();
         if (newMaster == null) {
-            scheduleRetry(result.reason());
+            scheduleRetry(result.failureReason());
             return false;
         }
-        retryDelayNs = RETRY_NS_MIN;
-        electedEpoch = result.epoch();
+        retryDelayNs = RETRY_DELAY_NS_MIN;
+        lastElectedEpoch = result.epoch();
         if (!newMaster.equals(shard.master())) {
             events.publish("+promoted-slave", shard, newMaster);
-            if (candidacy.equals(Ballot.Candidacy.OPEN)) {
+            if (candidacy.equals(Ballot.Candidacy.ANY_NODE)) {
                 failoverCounts.recordFailover(shardName);
             }
         }
@@ -447,7 +451,7 @@ final class ShardSupervisor {
 
     private void scheduleRetry(String reason) {
         retryAtNs = clock.nowNs() + retryDelayNs;
-        retryDelayNs = Math.min(RETRY_NS_MAX, retryDelayNs * 2);
+        retryDelayNs = Math.min(RETRY_DELAY_NS_MAX, retryDelayNs * 2);
         warnIfNewReason(reason);
     }
 
@@ -476,11 +480,13 @@ final class ShardSupervisor {
             if (handOver.isAlreadyDone(shard.get())) {
                 return "";
             }
-            if (!handOver.tryPrepare(shard.get())) {
+            if (!handOver.tryPrepareSuccessor(shard.get())) {
                 return handOver.failureReasonOr(lastWarning);
             }
             election = startElection(shard.get(), handOver.candidacy());
-            return election.get(HAND_OVER_SECONDS_MAX, TimeUnit.SECONDS) ? "" : handOver.failureReasonOr(lastWarning);
+            return election.get(HAND_OVER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
+                    ? ""
+                    : handOver.failureReasonOr(lastWarning);
         } catch (TimeoutException running) {
             return "the election has not ended yet, and continues";
         } catch (ExecutionException failed) {

@@ -44,27 +44,27 @@ public final class ShardSupervisors {
     private final MonotonicClock clock;
     private final LeaseGrants leases;
     private final Elections elections;
-    private final EarlyRaftElection earlyElection;
-    private final ReplicaDiscovery discovery;
+    private final EarlyRaftElection earlyRaftElection;
+    private final ReplicaDiscovery replicaDiscovery;
     private final VoterAgreements voterAgreements;
     private final FailoverCounts failoverCounts;
-    private final Function<Shard, Authority> authority;
+    private final Function<Shard, Authority> authorityByShard;
     private final Map<String, ShardSupervisor> supervisors = new ConcurrentHashMap<>();
     /// The names of the masters whose nodes are being looked for, or wait for that.
     private final Set<String> mastersInDiscovery = ConcurrentHashMap.newKeySet();
 
     /// The masters whose last search was slow. They have their own queue, so that they do not delay the others.
-    private final Set<String> slowDiscoveryMasters = ConcurrentHashMap.newKeySet();
+    private final Set<String> mastersWithSlowDiscovery = ConcurrentHashMap.newKeySet();
 
     private final Semaphore discoveryPermits = new Semaphore(PARALLEL_DISCOVERIES_MAX, true);
     private final Semaphore slowDiscoveryPermits = new Semaphore(PARALLEL_DISCOVERIES_MAX, true);
     private final AtomicBoolean isRoundRunning = new AtomicBoolean();
-    private final Semaphore endLeasePermits = new Semaphore(StateLimits.PROCESS.nodesMax() / 4);
+    private final Semaphore endLeasePermits = new Semaphore(StateLimits.PROCESS_WIDE.nodesMax() / 4);
     private long lastRoundAtNs;
     private volatile long stateChangedAtNs;
 
     /// The hash code of the addresses at which the last round has looked for nodes. A master may list many.
-    private int lastCandidatesHash;
+    private int lastCandidateAddressesHash;
 
     public ShardSupervisors(
             ControlGroup group,
@@ -72,10 +72,11 @@ public final class ShardSupervisors {
             Health health,
             Events events,
             FailoverCounts failoverCounts,
-            Function<Shard, Authority> authority,
+            Function<Shard, Authority> authorityByShard,
             MonotonicClock clock,
             String ownId) {
-        this.authority = shard -> health.isMonitoredClusterNode(shard) ? Authority.NONE : authority.apply(shard);
+        this.authorityByShard =
+                shard -> health.isMonitoredClusterNode(shard) ? Authority.NONE : authorityByShard.apply(shard);
         this.group = group;
         this.channels = channels;
         this.health = health;
@@ -86,9 +87,9 @@ public final class ShardSupervisors {
         this.stateChangedAtNs = lastRoundAtNs;
         this.leases = new LeaseGrants(group, health, events, clock);
         this.elections = new Elections(group, channels, health, leases, events, clock, ownId);
-        this.earlyElection = new EarlyRaftElection(group, health, events, clock);
+        this.earlyRaftElection = new EarlyRaftElection(group, health, events, clock);
         this.voterAgreements = new VoterAgreements(group, channels, health, events, clock);
-        this.discovery = new ReplicaDiscovery(group, channels, health, events, authority, clock);
+        this.replicaDiscovery = new ReplicaDiscovery(group, channels, health, events, authorityByShard, clock);
         group.addListener((before, after, entry) -> {
             stateChangedAtNs = clock.nowNs();
             failoverCounts.forgetRemovedShards(after);
@@ -106,12 +107,12 @@ public final class ShardSupervisors {
     ///
     /// @return whether a shard needs attention, so that the next call should come soon
     public boolean tick() {
-        if (!leases.checkLeadership()) {
+        if (!leases.refreshAndCheckLeadership()) {
             supervisors.clear();
             health.watchClosely(Set.of());
-            return earlyElection.electIfLeaderCrashed();
+            return earlyRaftElection.electIfLeaderCrashed();
         }
-        earlyElection.resignIfCutOff();
+        earlyRaftElection.resignIfCutOff();
         var state = group.state();
         var down = health.objectivelyDown();
         var unhealthy = new HashSet<String>();
@@ -126,18 +127,20 @@ public final class ShardSupervisors {
         }
         leases.forgetRemovedShards();
         supervisors.keySet().removeIf(name -> state.shard(name).isEmpty());
-        slowDiscoveryMasters.removeIf(name -> state.shard(name).isEmpty());
+        mastersWithSlowDiscovery.removeIf(name -> state.shard(name).isEmpty());
         var plain = state.shards().stream().filter(Shard::isStandalone).toList();
-        int candidates = plain.stream().mapToInt(discovery::candidatesHash).reduce(0, (hash, next) -> 31 * hash + next);
-        if (candidates != lastCandidatesHash) {
+        int candidates = plain.stream()
+                .mapToInt(replicaDiscovery::hashOfCandidateAddresses)
+                .reduce(0, (hash, next) -> 31 * hash + next);
+        if (candidates != lastCandidateAddressesHash) {
             needsRound = true;
             plain.forEach(shard -> unhealthy.add(shard.name()));
         }
         boolean isDiscoveryDue = clock.nowNs() - lastRoundAtNs >= ROUND_INTERVAL_NS && !plain.isEmpty();
         if ((needsRound || isDiscoveryDue) && isRoundRunning.compareAndSet(false, true)) {
             lastRoundAtNs = clock.nowNs();
-            lastCandidatesHash = candidates;
-            Thread.ofVirtual().name("round").start(() -> runRound(state));
+            lastCandidateAddressesHash = candidates;
+            Thread.ofVirtual().name("round").start(() -> runMaintenanceRound(state));
         }
         health.watchClosely(unhealthy);
         return needsRound || !unhealthy.isEmpty();
@@ -167,12 +170,12 @@ public final class ShardSupervisors {
     /// it.
     private boolean isVoterAgreementDue(Shard shard) {
         if (!voterAgreements.isDue(shard)
-                || authority.apply(shard) == Authority.NONE
+                || authorityByShard.apply(shard) == Authority.NONE
                 || group.state().aliasTarget(shard).isPresent()) {
             return false;
         }
         var master = health.lastObservation(shard.master());
-        return shard.strictReplicas() > 0
+        return shard.strictReplicaCount() > 0
                 || group.memberAddresses().size() >= shard.directives().quorum()
                 || !shard.isStandalone()
                 || (master != null && master.status().getStrictWaiting());
@@ -180,7 +183,7 @@ public final class ShardSupervisors {
 
     /// Why the nodes of a shard would not take part in a failover; empty if they would. May ask a node, and block.
     public Optional<String> failoverRefusal(Shard shard) {
-        return discovery.refusalReason(shard);
+        return replicaDiscovery.refusalReason(shard);
     }
 
     public Leases leases() {
@@ -206,12 +209,12 @@ public final class ShardSupervisors {
                         elections,
                         new ReplicaReconfiguration(channels, events, clock),
                         failoverCounts,
-                        authority,
+                        authorityByShard,
                         clock,
                         stateChangedAtNs));
     }
 
-    private void runRound(ControlState state) {
+    private void runMaintenanceRound(ControlState state) {
         try {
             updateFailingFlags(state, true);
             updateFailingFlags(state, false);
@@ -232,13 +235,13 @@ public final class ShardSupervisors {
 
     /// Each master has its own thread, because silent replicas delay it.
     private void discoverNodes(String name) {
-        boolean wasSlow = slowDiscoveryMasters.remove(name);
+        boolean wasSlow = mastersWithSlowDiscovery.remove(name);
         var permits = wasSlow ? slowDiscoveryPermits : discoveryPermits;
         permits.acquireUninterruptibly();
         try {
             var shard = group.state().shard(name).orElse(null);
-            if (shard != null && discovery.discoverNodes(shard, wasSlow)) {
-                slowDiscoveryMasters.add(name);
+            if (shard != null && replicaDiscovery.discoverNodes(shard, wasSlow)) {
+                mastersWithSlowDiscovery.add(name);
             }
         } catch (IOException noAgreement) {
             events.logNotice("could not record what was found: " + noAgreement.getMessage());
@@ -256,7 +259,7 @@ public final class ShardSupervisors {
                 .map(NodeEntry::getId)
                 .toList();
         if (!ids.isEmpty()) {
-            group.propose(ControlEntry.newBuilder()
+            group.commitAndAwaitApplied(ControlEntry.newBuilder()
                     .setMark(MarkNode.newBuilder()
                             .setNodeId(ids.getFirst())
                             .addAllMoreNodeIds(ids.subList(1, ids.size()))
@@ -300,8 +303,8 @@ public final class ShardSupervisors {
             var handOver = new HandOver(group::state, channels, request, clock);
             var reason = supervisor(name).handOver(handOver);
             failoverCounts.recordHandOver(reason.isEmpty());
-            if (reason.isEmpty() && !handOver.lossWarning().isEmpty()) {
-                events.logNotice(name + ": forced failover: " + handOver.lossWarning());
+            if (reason.isEmpty() && !handOver.dataLossWarning().isEmpty()) {
+                events.logNotice(name + ": forced failover: " + handOver.dataLossWarning());
             }
             var after = group.state().shard(name);
             if (after.isEmpty()) {
@@ -312,7 +315,7 @@ public final class ShardSupervisors {
                     .setDone(reason.isEmpty())
                     .setReason(reason)
                     .setMaster(master)
-                    .setLoss(handOver.lossWarning())
+                    .setLoss(handOver.dataLossWarning())
                     .build();
         } catch (IOException failed) {
             return refusalReply(String.valueOf(failed.getMessage()));

@@ -23,17 +23,17 @@ import java.util.concurrent.TimeUnit;
 /// what a reply changes, and refuses an outdated one. So any sentinel and any thread may do this at any time.
 public final class VoterAgreements {
     private static final int REPLY_TIMEOUT_MS = 1_000;
-    private static final long PAUSE_NS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
-    private static final long PAUSE_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+    private static final long RETRY_DELAY_NS_MIN = TimeUnit.MILLISECONDS.toNanos(20);
+    private static final long RETRY_DELAY_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     /// How long a client waits for the removal of a voter.
-    private static final long REMOVAL_NS_MAX = TimeUnit.SECONDS.toNanos(2);
+    private static final long VOTER_REMOVAL_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
     /// The last question to a master.
     ///
     /// @param votersVersion of the voters
-    /// @param pauseNs how long to wait before asking again with the same version; it doubles each time
-    private record Question(long votersVersion, long askedAtNs, long pauseNs) {}
+    /// @param retryDelayNs how long to wait before asking again with the same version; it doubles each time
+    private record Question(long votersVersion, long askedAtNs, long retryDelayNs) {}
 
     private final ControlGroup group;
     private final RpcChannels channels;
@@ -62,26 +62,28 @@ public final class VoterAgreements {
                 || master.getVotersVersion() != entry.getVotersVersion();
         return Diagnosis.activeEpoch(master) >= shard.epoch()
                 && (master.getStrictWaiting()
-                        || master.getStrictReplicas() != shard.strictReplicas()
-                        || (shard.strictReplicas() > 0 && isChanging));
+                        || master.getStrictReplicas() != shard.strictReplicaCount()
+                        || (shard.strictReplicaCount() > 0 && isChanging));
     }
 
     /// Whether the shard's master is to be asked now.
     boolean isDue(Shard shard) {
-        var observation = health.of(shard.master(), shard).observation();
+        var observation = health.verdictFor(shard.master(), shard).observation();
         if (observation == null || !needsAgreement(shard, observation.status())) {
             lastRequestsByShard.remove(shard.name());
             return false;
         }
         return lastRequest(shard)
-                .map(last -> clock.nowNs() - last.askedAtNs() >= last.pauseNs())
+                .map(last -> clock.nowNs() - last.askedAtNs() >= last.retryDelayNs())
                 .orElse(true);
     }
 
     /// Whether the shard's master is to be asked again in less than the usual time between two ticks. A replica that
     /// joins needs only milliseconds if there is little data.
     boolean isDueSoon(Shard shard) {
-        return lastRequest(shard).filter(last -> last.pauseNs() < PAUSE_NS_MAX).isPresent();
+        return lastRequest(shard)
+                .filter(last -> last.retryDelayNs() < RETRY_DELAY_NS_MAX)
+                .isPresent();
     }
 
     void forgetRemovedShards(ControlState state) {
@@ -96,40 +98,42 @@ public final class VoterAgreements {
     /// Asks the master, and commits its reply if that changes the shard. Blocks until both are done.
     void agreeOnVoters(Shard shard) throws IOException {
         long pauseNs = lastRequest(shard)
-                .map(last -> Math.min(PAUSE_NS_MAX, last.pauseNs() * 2))
-                .orElse(PAUSE_NS_MIN);
+                .map(last -> Math.min(RETRY_DELAY_NS_MAX, last.retryDelayNs() * 2))
+                .orElse(RETRY_DELAY_NS_MIN);
         try {
-            askAndCommit(shard);
+            askMasterAndCommitVoters(shard);
         } finally {
             lastRequestsByShard.put(
                     shard.name(), new Question(shard.entry().getVotersVersion(), clock.nowNs(), pauseNs));
         }
     }
 
-    private void askAndCommit(Shard shard) throws IOException {
+    private void askMasterAndCommitVoters(Shard shard) throws IOException {
         ControlEntry.Builder report;
         try {
-            report = shard.agreementEntry(
-                    channels.nodeStub(shard, shard.master(), REPLY_TIMEOUT_MS).agree(shard.agreeRequest()));
+            report = shard.voterAgreementEntry(
+                    channels.nodeStub(shard, shard.master(), REPLY_TIMEOUT_MS).agree(shard.voterAgreementRequest()));
         } catch (StatusRuntimeException unanswered) {
             return; // the health checks report a master that does not answer
         }
-        if (group.state().isChangedBy(report.build()) && group.propose(report).getAccepted()) {
+        if (group.state().isChangedBy(report.build())
+                && group.commitAndAwaitApplied(report).getAccepted()) {
             group.state().shard(shard.name()).ifPresent(now -> logChanges(shard, now));
         }
     }
 
     private void logChanges(Shard before, Shard now) {
-        if (now.strictReplicas() == before.strictReplicas() && now.voterIds().equals(before.voterIds())) {
+        if (now.strictReplicaCount() == before.strictReplicaCount()
+                && now.voterIds().equals(before.voterIds())) {
             return;
         }
         events.logNotice(
-                now.strictReplicas() == 0
+                now.strictReplicaCount() == 0
                         ? now.name() + " no longer replicates strictly: writes can be lost in a failover"
                         : "%s replicates strictly: %d of its replicas have each acknowledged write, and an election needs %d of its %d voters"
                                 .formatted(
                                         now.name(),
-                                        now.strictReplicas(),
+                                        now.strictReplicaCount(),
                                         now.votesNeeded(),
                                         now.voterIds().size()));
     }
@@ -140,14 +144,14 @@ public final class VoterAgreements {
     /// @param before the shard when they were marked, or earlier
     /// @return why they have not left; empty if they have
     /// @throws IOException if the group does not answer; the removal then continues
-    public Optional<String> awaitRemoval(ShardEntry before, List<String> leaving) throws IOException {
+    public Optional<String> awaitVoterRemoval(ShardEntry before, List<String> leaving) throws IOException {
         var name = before.getName();
         long versionBefore = before.getVotersVersion();
         var refusal = "replication-mode strict: the master of " + name + " has not confirmed that the other"
                 + " nodes have all acknowledged writes. The replica was not removed. Try again when the master and the"
                 + " other replicas are connected and have caught up";
         long beganNs = clock.nowNs();
-        while (clock.nowNs() - beganNs < REMOVAL_NS_MAX) {
+        while (clock.nowNs() - beganNs < VOTER_REMOVAL_TIMEOUT_NS) {
             var shard = group.state().shard(name).orElse(null);
             if (shard == null) {
                 return Optional.empty();
@@ -158,11 +162,12 @@ public final class VoterAgreements {
                 boolean hasLeft = shard.isStandalone() || leaving.stream().noneMatch(shard.nodeIds()::contains);
                 return hasLeft ? Optional.empty() : Optional.of(refusal);
             }
-            askAndCommit(shard);
-            clock.parkNs(this, PAUSE_NS_MIN);
+            askMasterAndCommitVoters(shard);
+            clock.parkNs(this, RETRY_DELAY_NS_MIN);
         }
         var cancel = CancelRemoval.newBuilder().setShard(name).addAllNodeIds(leaving);
-        boolean isCancelled = group.propose(ControlEntry.newBuilder().setCancelRemoval(cancel))
+        boolean isCancelled = group.commitAndAwaitApplied(
+                        ControlEntry.newBuilder().setCancelRemoval(cancel))
                 .getAccepted();
         return isCancelled ? Optional.of(refusal) : Optional.empty();
     }

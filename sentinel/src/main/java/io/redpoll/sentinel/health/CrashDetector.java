@@ -9,24 +9,24 @@ import java.util.concurrent.TimeUnit;
 /// the peer has answered before; otherwise it may not have started yet.
 ///
 /// One refusal is not enough. A process that reopens its port refuses connections for a few milliseconds, and some
-/// systems refuse them while the queue of new connections is full. Both are shorter than [#CONFIRMATION_NS]. A restart
-/// of the process takes longer, but there is no reason to wait for it: a replica has the data and can take over
-/// sooner than the process can load it, and an election would be needed anyway.
+/// systems refuse them while the queue of new connections is full. Both are shorter than [#CRASH_CONFIRMATION_NS]. A
+/// restart of the process takes longer, but there is no reason to wait for it: a replica has the data and can take
+/// over sooner than the process can load it, and an election would be needed anyway.
 ///
 /// Used by the event loop; any thread may read the result.
 final class CrashDetector {
     /// The pause between two attempts to connect while it is uncertain whether the process has ended.
-    static final long RETRY_NS = TimeUnit.MILLISECONDS.toNanos(10);
+    static final long RECONNECT_DELAY_NS = TimeUnit.MILLISECONDS.toNanos(10);
 
     /// How long connections must be refused before the process counts as ended. This is enough for four attempts even
     /// if some are slow, and is a sixth of the target time for replacing a crashed master.
-    static final long CONFIRMATION_NS = TimeUnit.MILLISECONDS.toNanos(50);
+    static final long CRASH_CONFIRMATION_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
-    private static final int REFUSALS_MIN = 4;
+    private static final int REFUSALS_FOR_CRASH_MIN = 4;
 
-    /// For how long after the first failure the attempts are repeated every [#RETRY_NS]. While a process ends, its port
-    /// may still accept connections and close them.
-    private static final long SUSPECT_NS_MAX = TimeUnit.SECONDS.toNanos(1);
+    /// For how long after the first failure the attempts are repeated every [#RECONNECT_DELAY_NS]. While a process
+    /// ends, its port may still accept connections and close them.
+    private static final long SUSPICION_DURATION_NS_MAX = TimeUnit.SECONDS.toNanos(1);
 
     private int failureCount;
     private long failingSinceNs;
@@ -60,14 +60,16 @@ final class CrashDetector {
             refusedSinceNs = nowNs;
         }
         // This result is kept until the peer answers, even if its machine fails, too.
-        hasCrashed |= hasAnswered && refusalCount >= REFUSALS_MIN && nowNs - refusedSinceNs >= CONFIRMATION_NS;
-        isSuspect = hasAnswered && !hasCrashed && nowNs - failingSinceNs < SUSPECT_NS_MAX;
+        hasCrashed |= hasAnswered
+                && refusalCount >= REFUSALS_FOR_CRASH_MIN
+                && nowNs - refusedSinceNs >= CRASH_CONFIRMATION_NS;
+        isSuspect = hasAnswered && !hasCrashed && nowNs - failingSinceNs < SUSPICION_DURATION_NS_MAX;
         return isSuspect != wasSuspect || hasCrashed != wasGone;
     }
 
     /// Ends a suspicion that no further failure has ended, because the peer has accepted a connection and is silent.
     void endSuspicionIfDue(long nowNs) {
-        if (isSuspect && nowNs - failingSinceNs >= SUSPECT_NS_MAX) {
+        if (isSuspect && nowNs - failingSinceNs >= SUSPICION_DURATION_NS_MAX) {
             isSuspect = false;
         }
     }

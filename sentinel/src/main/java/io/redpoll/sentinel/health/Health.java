@@ -45,49 +45,49 @@ public final class Health implements AutoCloseable {
     private static final long LOGGED_DELAY_NS_MIN = 500 * NS_PER_MS;
 
     /// The interval of the checks while a reply is missing.
-    private static final long SUSPECT_CHECK_NS = 10 * NS_PER_MS;
+    private static final long SUSPECT_CHECK_INTERVAL_NS = 10 * NS_PER_MS;
 
     private static final long SUSPECT_CHECK_NS_PER_NODE = 25_000;
 
     /// Replies usually take less than this.
-    private static final long USUAL_REPLY_NS = 50 * NS_PER_MS;
+    private static final long USUAL_REPLY_LATENCY_NS = 50 * NS_PER_MS;
 
     /// The period of the requests to the nodes of a shard that needs attention.
-    private static final long FAST_PERIOD_NS = 50 * NS_PER_MS;
+    private static final long FAST_PING_PERIOD_NS = 50 * NS_PER_MS;
 
     /// From this many such shards on, the period is longer, so that the load stays about the same.
-    private static final int FAST_SHARDS_MAX = 8;
+    private static final int FAST_PINGED_SHARDS_MAX = 8;
 
     /// To how many new nodes this sentinel connects at the same time. With a thousand at once, all attempts would time
     /// out and begin again.
-    private static final int CONNECTING_MAX = 32;
+    private static final int CONCURRENT_CONNECTS_MAX = 32;
 
     /// After this time, a new node that does not answer no longer holds up the others.
-    private static final long CONNECTING_NS_MAX = 3_000 * NS_PER_MS;
+    private static final long CONNECT_WAIT_NS_MAX = 3_000 * NS_PER_MS;
 
-    private static final long OPINION_PERIOD_NS = 10 * NS_PER_MS;
+    private static final long OPINION_POLL_PERIOD_NS = 10 * NS_PER_MS;
 
     /// The interval at which the other sentinels are asked about a node that has been down for long.
-    private static final long SLOW_OPINION_PERIOD_NS = 250 * NS_PER_MS;
+    private static final long SLOW_OPINION_POLL_PERIOD_NS = 250 * NS_PER_MS;
 
-    private static final long SLOW_OPINIONS_AFTER_NS = 5_000 * NS_PER_MS;
+    private static final long SLOW_OPINION_POLL_AFTER_NS = 5_000 * NS_PER_MS;
 
     private final Supplier<ControlState> currentState;
-    private final SentinelEntry self;
+    private final SentinelEntry ownEntry;
     private final Probes probes;
     private final Events events;
     private final MonotonicClock clock;
     private final Runnable onChange;
     private final SuspendAwareClock suspendAwareClock;
     private final Opinions opinions;
-    private final Map<String, WatchedNode> nodes = new ConcurrentHashMap<>();
+    private final Map<String, WatchedNode> watchedNodes = new ConcurrentHashMap<>();
     private final long startedAtNs;
 
     private @Nullable ControlState lastSeenState;
     private Set<WatchedNode> nodesSilentInOutage = Set.of();
 
     /// New nodes that get no requests yet, and so cannot be down.
-    private final Set<WatchedNode> queuedNodes = new LinkedHashSet<>();
+    private final Set<WatchedNode> nodesAwaitingConnect = new LinkedHashSet<>();
 
     /// When the first request went to each new node that has not answered yet.
     private final Map<WatchedNode, Long> connectingSinceNs = new HashMap<>();
@@ -96,18 +96,18 @@ public final class Health implements AutoCloseable {
     private Set<String> closelyWatchedShards = Set.of();
 
     /// The period of the requests to their nodes.
-    private long fastPeriodNs = FAST_PERIOD_NS;
+    private long fastPingPeriodNs = FAST_PING_PERIOD_NS;
 
     /// @param onChange called when the next [#tick()] should run at once; on the event loop
     public Health(
             Supplier<ControlState> currentState,
-            SentinelEntry self,
+            SentinelEntry ownEntry,
             Probes probes,
             Events events,
             MonotonicClock clock,
             Runnable onChange) {
         this.currentState = currentState;
-        this.self = self;
+        this.ownEntry = ownEntry;
         this.probes = probes;
         this.events = events;
         this.clock = clock;
@@ -132,16 +132,16 @@ public final class Health implements AutoCloseable {
             lastSeenState = state;
         }
         connectToQueuedNodes();
-        for (var node : nodes.values()) {
-            if (!queuedNodes.contains(node)) {
-                node.tick(periodNsMax(node));
+        for (var node : watchedNodes.values()) {
+            if (!nodesAwaitingConnect.contains(node)) {
+                node.tick(pingPeriodNsMax(node));
             }
         }
         detectOwnNetworkOutage();
-        nodes.values().forEach(this::updateSubjectiveDown);
-        nodes.values().forEach(this::logMissingPermission);
-        opinions.tick(opinionPeriodNs());
-        nodes.values().forEach(this::updateObjectiveDown);
+        watchedNodes.values().forEach(this::updateSubjectiveDown);
+        watchedNodes.values().forEach(this::logMissingPermission);
+        opinions.tick(opinionPollPeriodNs());
+        watchedNodes.values().forEach(this::updateObjectiveDown);
         long pauseNs = nextTickDelayNs();
         suspendAwareClock.planNextTick(pauseNs);
         return pauseNs;
@@ -151,16 +151,16 @@ public final class Health implements AutoCloseable {
     public void watchClosely(Set<String> shardNames) {
         closelyWatchedShards = shardNames;
         // A power of two, because each change of the period causes a request.
-        fastPeriodNs =
-                FAST_PERIOD_NS * Math.max(1, 2 * Integer.highestOneBit(closelyWatchedShards.size() / FAST_SHARDS_MAX));
+        fastPingPeriodNs = FAST_PING_PERIOD_NS
+                * Math.max(1, 2 * Integer.highestOneBit(closelyWatchedShards.size() / FAST_PINGED_SHARDS_MAX));
     }
 
-    private long periodNsMax(WatchedNode node) {
-        return closelyWatchedShards.contains(node.shard().name()) ? fastPeriodNs : Long.MAX_VALUE;
+    private long pingPeriodNsMax(WatchedNode node) {
+        return closelyWatchedShards.contains(node.shard().name()) ? fastPingPeriodNs : Long.MAX_VALUE;
     }
 
     private void connectToQueuedNodes() {
-        if (queuedNodes.isEmpty()) {
+        if (nodesAwaitingConnect.isEmpty()) {
             return;
         }
         long nowNs = suspendAwareClock.nowNs();
@@ -168,13 +168,13 @@ public final class Health implements AutoCloseable {
                 .entrySet()
                 .removeIf(entry -> entry.getKey().observation() != null
                         || entry.getKey().hasConnectionFailed()
-                        || nowNs - entry.getValue() > CONNECTING_NS_MAX);
-        var next = queuedNodes.stream()
+                        || nowNs - entry.getValue() > CONNECT_WAIT_NS_MAX);
+        var next = nodesAwaitingConnect.stream()
                 .sorted(Comparator.comparing(node -> node.node().getFailing())) // these may not answer
-                .limit(CONNECTING_MAX - connectingSinceNs.size())
+                .limit(CONCURRENT_CONNECTS_MAX - connectingSinceNs.size())
                 .toList();
         for (var node : next) {
-            queuedNodes.remove(node);
+            nodesAwaitingConnect.remove(node);
             connectingSinceNs.put(node, nowNs);
         }
     }
@@ -190,8 +190,8 @@ public final class Health implements AutoCloseable {
                     continue;
                 }
                 known.add(key(node));
-                var watched = nodes.get(key(node));
-                if (watched != null && sameAddress(watched.node(), node)) {
+                var watched = watchedNodes.get(key(node));
+                if (watched != null && haveSameAddress(watched.node(), node)) {
                     watched.update(shard, node);
                     continue;
                 }
@@ -199,24 +199,24 @@ public final class Health implements AutoCloseable {
                     watched.close();
                 }
                 var added = new WatchedNode(shard, node, clock, suspendAwareClock, probes, onChange);
-                nodes.put(key(node), added);
-                queuedNodes.add(added);
+                watchedNodes.put(key(node), added);
+                nodesAwaitingConnect.add(added);
             }
         }
-        nodes.entrySet().removeIf(entry -> {
+        watchedNodes.entrySet().removeIf(entry -> {
             boolean gone = !known.contains(entry.getKey());
             if (gone) {
                 entry.getValue().close();
             }
             return gone;
         });
-        queuedNodes.removeIf(node -> !node.equals(nodes.get(key(node.node()))));
-        opinions.of(state.sentinels().stream()
-                .filter(sentinel -> !sentinel.getId().equals(self.getId()))
+        nodesAwaitingConnect.removeIf(node -> !node.equals(watchedNodes.get(key(node.node()))));
+        opinions.setOtherSentinels(state.sentinels().stream()
+                .filter(sentinel -> !sentinel.getId().equals(ownEntry.getId()))
                 .toList());
     }
 
-    private static boolean sameAddress(NodeEntry a, NodeEntry b) {
+    private static boolean haveSameAddress(NodeEntry a, NodeEntry b) {
         return a.getHost().equals(b.getHost())
                 && a.getPort() == b.getPort()
                 && a.getTlsPort() == b.getTlsPort()
@@ -225,18 +225,19 @@ public final class Health implements AutoCloseable {
 
     private void detectOwnNetworkOutage() {
         boolean isRestored = nodesSilentInOutage.stream().anyMatch(node -> !isCutOff(node));
-        var silent = nodes.values().stream().filter(Health::isCutOff).collect(Collectors.toSet());
+        var silent = watchedNodes.values().stream().filter(Health::isCutOff).collect(Collectors.toSet());
         if (isRestored && !silent.isEmpty()) {
             silent.forEach(WatchedNode::restartTimeoutOnce);
             events.logNotice("the network works again: most nodes had not answered, and the first ones answer now."
                     + " Restarting the timeout of the other "
                     + silent.size() + " nodes");
         }
-        nodesSilentInOutage = !isRestored && nodes.size() > 1 && 2 * silent.size() > nodes.size() ? silent : Set.of();
+        nodesSilentInOutage =
+                !isRestored && watchedNodes.size() > 1 && 2 * silent.size() > watchedNodes.size() ? silent : Set.of();
     }
 
     private static boolean isCutOff(WatchedNode node) {
-        return !node.isRefused() && node.silenceNs() > node.downAfterNs() / 2;
+        return !node.isConnectionRefused() && node.silenceNs() > node.downAfterNs() / 2;
     }
 
     private void updateSubjectiveDown(WatchedNode node) {
@@ -258,12 +259,13 @@ public final class Health implements AutoCloseable {
         node.loggedRefusal = refusal;
     }
 
-    private long opinionPeriodNs() {
+    private long opinionPollPeriodNs() {
         long periodNs = SENTINEL_PING_PERIOD_MS * NS_PER_MS;
-        for (var node : nodes.values()) {
+        for (var node : watchedNodes.values()) {
             if (node.down) {
-                boolean isSettled = node.objectivelyDown || clock.nowNs() - node.downSinceNs > SLOW_OPINIONS_AFTER_NS;
-                periodNs = Math.min(periodNs, isSettled ? SLOW_OPINION_PERIOD_NS : OPINION_PERIOD_NS);
+                boolean isSettled =
+                        node.objectivelyDown || clock.nowNs() - node.downSinceNs > SLOW_OPINION_POLL_AFTER_NS;
+                periodNs = Math.min(periodNs, isSettled ? SLOW_OPINION_POLL_PERIOD_NS : OPINION_POLL_PERIOD_NS);
             }
         }
         return periodNs;
@@ -290,32 +292,32 @@ public final class Health implements AutoCloseable {
     /// The time until the next request is due, or until a node may count as down. The opinions of other sentinels
     /// expire after a second, so they are asked again before that.
     private long nextTickDelayNs() {
-        if (opinions.isAnySentinelSuspect()) {
-            return suspectCheckNs();
+        if (opinions.mayAnySentinelHaveCrashed()) {
+            return suspectCheckIntervalNs();
         }
         long nowNs = clock.nowNs();
-        long pauseNs = queuedNodes.isEmpty() ? opinionPeriodNs() : suspectCheckNs();
-        for (var node : nodes.values()) {
-            long periodNs = Math.min(node.pingPeriodNs(), periodNsMax(node));
+        long pauseNs = nodesAwaitingConnect.isEmpty() ? opinionPollPeriodNs() : suspectCheckIntervalNs();
+        for (var node : watchedNodes.values()) {
+            long periodNs = Math.min(node.pingPeriodNs(), pingPeriodNsMax(node));
             pauseNs = Math.min(pauseNs, periodNs - Math.floorMod(nowNs, periodNs));
             boolean isSuspect = node.down
-                    ? !node.objectivelyDown && nowNs - node.downSinceNs < SLOW_OPINIONS_AFTER_NS
-                    : node.isSuspect() || node.silenceNs() > node.silenceBackdateNs() + USUAL_REPLY_NS;
+                    ? !node.objectivelyDown && nowNs - node.downSinceNs < SLOW_OPINION_POLL_AFTER_NS
+                    : node.mayHaveCrashed() || node.silenceNs() > node.silenceBackdateNs() + USUAL_REPLY_LATENCY_NS;
             if (isSuspect) {
-                return suspectCheckNs();
+                return suspectCheckIntervalNs();
             }
         }
         return pauseNs;
     }
 
     /// Longer in a large cluster, because each check looks at all nodes.
-    private long suspectCheckNs() {
-        return Math.max(SUSPECT_CHECK_NS, nodes.size() * SUSPECT_CHECK_NS_PER_NODE);
+    private long suspectCheckIntervalNs() {
+        return Math.max(SUSPECT_CHECK_INTERVAL_NS, watchedNodes.size() * SUSPECT_CHECK_NS_PER_NODE);
     }
 
     /// The state of a node of a shard.
-    public Verdict of(NodeEntry node, Shard shard) {
-        var watched = nodes.get(key(node));
+    public Verdict verdictFor(NodeEntry node, Shard shard) {
+        var watched = watchedNodes.get(key(node));
         return watched == null
                 ? Verdict.UNKNOWN
                 : new Verdict(watched.freshObservation(), watched.down, watched.objectivelyDown);
@@ -323,19 +325,19 @@ public final class Health implements AutoCloseable {
 
     /// Whether the node is down, and another one has answered at its address.
     public boolean isReplaced(NodeEntry node) {
-        var watched = nodes.get(key(node));
-        return watched != null && watched.down && watched.isReplaced;
+        var watched = watchedNodes.get(key(node));
+        return watched != null && watched.down && watched.isOtherNodeAtAddress;
     }
 
     /// Whether the node's process has ended, and no other one has answered since.
     public boolean hasCrashed(NodeEntry node) {
-        var watched = nodes.get(key(node));
+        var watched = watchedNodes.get(key(node));
         return watched != null && watched.hasCrashed();
     }
 
     /// The node's last reply, however old; null if there was none.
     public @Nullable Observation lastObservation(NodeEntry node) {
-        var watched = nodes.get(key(node));
+        var watched = watchedNodes.get(key(node));
         return watched == null ? null : watched.observation();
     }
 
@@ -347,18 +349,18 @@ public final class Health implements AutoCloseable {
 
     /// Why a node does not let this sentinel change its role, with the directive to change; empty if it does.
     public String refusalReason(NodeEntry node) {
-        var watched = nodes.get(key(node));
+        var watched = watchedNodes.get(key(node));
         return watched == null ? "" : watched.refusalReason();
     }
 
     /// How long the node has been silent, and how long it has been down (0: it is not).
-    public Silence silence(NodeEntry node) {
-        var watched = nodes.get(key(node));
+    public Silence silenceOf(NodeEntry node) {
+        var watched = watchedNodes.get(key(node));
         if (watched == null) {
             return new Silence(0, 0);
         }
         return new Silence(
-                TimeUnit.NANOSECONDS.toMillis(watched.sinceAnswerNs()),
+                TimeUnit.NANOSECONDS.toMillis(watched.lastReplyAgeNs()),
                 watched.down ? Math.max(1, TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - watched.downSinceNs)) : 0);
     }
 
@@ -366,7 +368,7 @@ public final class Health implements AutoCloseable {
 
     /// The last INFO replication from a node outside a cluster; its text is empty if there is none.
     public ReplicationInfo replicationInfo(NodeEntry node) {
-        var watched = nodes.get(key(node));
+        var watched = watchedNodes.get(key(node));
         return watched == null ? ReplicationInfo.NONE : watched.replicationInfo();
     }
 
@@ -388,16 +390,16 @@ public final class Health implements AutoCloseable {
 
     /// Whether the process of a master has ended in the last few seconds, and a quorum considers that master down.
     public boolean hasCrashedMaster() {
-        return nodes.values().stream()
+        return watchedNodes.values().stream()
                 .filter(node -> node.isMaster() && node.objectivelyDown && node.hasCrashed())
-                .anyMatch(node -> clock.nowNs() - node.downSinceNs < SLOW_OPINIONS_AFTER_NS);
+                .anyMatch(node -> clock.nowNs() - node.downSinceNs < SLOW_OPINION_POLL_AFTER_NS);
     }
 
     /// A node that has been down for some seconds, although a majority of the sentinels reach it; empty if there is
     /// none.
-    public Optional<NodeEntry> nodeOnlyOthersReach() {
-        return nodes.values().stream()
-                .filter(node -> node.down && clock.nowNs() - node.downSinceNs > SLOW_OPINIONS_AFTER_NS)
+    public Optional<NodeEntry> nodeReachableOnlyByOthers() {
+        return watchedNodes.values().stream()
+                .filter(node -> node.down && clock.nowNs() - node.downSinceNs > SLOW_OPINION_POLL_AFTER_NS)
                 .map(WatchedNode::node)
                 .filter(node -> opinions.isMajority(sentinelsReaching(node).size()))
                 .findAny();
@@ -410,7 +412,7 @@ public final class Health implements AutoCloseable {
 
     /// The nodes that are down, for requests of other sentinels.
     public List<String> down() {
-        return nodes.entrySet().stream()
+        return watchedNodes.entrySet().stream()
                 .filter(entry -> entry.getValue().down)
                 .map(Map.Entry::getKey)
                 .toList();
@@ -418,14 +420,14 @@ public final class Health implements AutoCloseable {
 
     /// Ids of the nodes that are down according to a quorum.
     public Set<String> objectivelyDown() {
-        return nodes.entrySet().stream()
+        return watchedNodes.entrySet().stream()
                 .filter(entry -> entry.getValue().objectivelyDown)
                 .map(Map.Entry::getKey)
                 .collect(Collectors.toSet());
     }
 
     private Optional<String> canonicalNodeKey(String key) {
-        return Optional.ofNullable(nodes.get(key)).map(watched -> key(watched.node()));
+        return Optional.ofNullable(watchedNodes.get(key)).map(watched -> key(watched.node()));
     }
 
     private static String key(NodeEntry node) {
@@ -435,7 +437,7 @@ public final class Health implements AutoCloseable {
     /// Must be called on the event loop.
     @Override
     public void close() {
-        nodes.values().forEach(WatchedNode::close);
+        watchedNodes.values().forEach(WatchedNode::close);
         opinions.close();
     }
 }

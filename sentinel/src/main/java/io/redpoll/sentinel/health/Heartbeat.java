@@ -24,22 +24,22 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     private final Probe probe;
     private final CrashDetector crashDetector = new CrashDetector();
 
-    private boolean isInFlight;
+    private boolean isRequestInFlight;
     private boolean isRetryDue;
     private boolean wasTimeoutRestarted;
 
-    private volatile long askedAtNs;
-    private volatile long answeredAtNs;
+    private volatile long lastRequestAtNs;
+    private volatile long lastReplyAtNs;
     private volatile long silentSinceNs;
     private volatile boolean isSilent;
-    private volatile boolean isRefused;
+    private volatile boolean isConnectionRefused;
     private volatile boolean hasConnectionFailed;
 
     /// Whether the first request is still open. Its reply may take long, because both processes may have just started,
     /// and may be opening many connections.
-    private volatile boolean isFirstContact = true;
+    private volatile boolean isFirstRequestPending = true;
 
-    private volatile String misconfiguration = "";
+    private volatile String refusalReason = "";
 
     /// @param probeFactory creates the probe
     /// @param replyHandler processes a reply; returns false if it comes from another process and must be ignored
@@ -55,7 +55,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
         this.suspendAwareClock = suspendAwareClock;
         this.replyHandler = replyHandler;
         this.onConnectionFailure = onConnectionFailure;
-        this.answeredAtNs = suspendAwareClock.nowNs();
+        this.lastReplyAtNs = suspendAwareClock.nowNs();
         this.probe = probeFactory.apply(this);
         this.isRetryDue = true;
     }
@@ -65,18 +65,19 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     void tick(long usualPeriodNs) {
         long nowNs = clock.nowNs();
         crashDetector.endSuspicionIfDue(suspendAwareClock.nowNs());
-        long periodNs = crashDetector.isSuspect() ? Math.min(usualPeriodNs, CrashDetector.RETRY_NS) : usualPeriodNs;
-        if (isInFlight && nowNs - askedAtNs > REPLY_TIMEOUT_NS) {
+        long periodNs =
+                crashDetector.isSuspect() ? Math.min(usualPeriodNs, CrashDetector.RECONNECT_DELAY_NS) : usualPeriodNs;
+        if (isRequestInFlight && nowNs - lastRequestAtNs > REPLY_TIMEOUT_NS) {
             probe.resetConnection();
-            isFirstContact = false;
-            isInFlight = false;
+            isFirstRequestPending = false;
+            isRequestInFlight = false;
             isRetryDue = true;
         }
-        boolean isDue = isRetryDue || Math.floorDiv(nowNs, periodNs) != Math.floorDiv(askedAtNs, periodNs);
-        if (isDue && !isInFlight) {
-            isInFlight = true;
+        boolean isDue = isRetryDue || Math.floorDiv(nowNs, periodNs) != Math.floorDiv(lastRequestAtNs, periodNs);
+        if (isDue && !isRequestInFlight) {
+            isRequestInFlight = true;
             isRetryDue = false;
-            askedAtNs = nowNs;
+            lastRequestAtNs = nowNs;
             markSilent();
             probe.sendRequest();
         }
@@ -88,8 +89,8 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     }
 
     /// When the last request was sent.
-    long askedAtNs() {
-        return askedAtNs;
+    long lastRequestAtNs() {
+        return lastRequestAtNs;
     }
 
     private void markSilent() {
@@ -101,33 +102,33 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     @Override
     public void onReply(R reply) {
-        isFirstContact = false;
-        isInFlight = false;
+        isFirstRequestPending = false;
+        isRequestInFlight = false;
 
         crashDetector.recordReply();
-        misconfiguration = "";
+        refusalReason = "";
         if (replyHandler.test(reply)) {
-            answeredAtNs = suspendAwareClock.nowNs();
+            lastReplyAtNs = suspendAwareClock.nowNs();
             wasTimeoutRestarted = false;
             isSilent = false;
-            isRefused = false;
+            isConnectionRefused = false;
             hasConnectionFailed = false;
         }
     }
 
     @Override
     public void onDisconnect(boolean refused) {
-        boolean wasIdle = !isInFlight;
-        isFirstContact = false;
-        isInFlight = false;
+        boolean wasIdle = !isRequestInFlight;
+        isFirstRequestPending = false;
+        isRequestInFlight = false;
 
-        isRefused = refused;
+        isConnectionRefused = refused;
         hasConnectionFailed = true;
         markSilent();
         boolean hasChanged = crashDetector.recordFailure(refused, suspendAwareClock.nowNs());
         // Limit the rate of retries, because a peer with too many clients replies with an error and disconnects every
         // time.
-        isRetryDue |= wasIdle && clock.nowNs() - askedAtNs >= CrashDetector.RETRY_NS;
+        isRetryDue |= wasIdle && clock.nowNs() - lastRequestAtNs >= CrashDetector.RECONNECT_DELAY_NS;
         if (isRetryDue || hasChanged) {
             onConnectionFailure.run();
         }
@@ -135,12 +136,12 @@ final class Heartbeat<R> implements Probe.Listener<R> {
 
     @Override
     public void onMisconfiguration(String reason) {
-        misconfiguration = reason;
+        refusalReason = reason;
     }
 
     /// Why the peer has refused this sentinel since its last reply; empty if it has not.
-    String misconfiguration() {
-        return misconfiguration;
+    String refusalReason() {
+        return refusalReason;
     }
 
     /// Whether the last request is not answered yet, or the connection has failed.
@@ -152,13 +153,13 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     ///
     /// @param graceNs how far to backdate the silence, because the peer may have failed before this was noticed
     long silenceNs(long graceNs) {
-        return isSilent && !isFirstContact
-                ? Math.max(0, suspendAwareClock.nowNs() - Math.max(answeredAtNs, silentSinceNs - graceNs))
+        return isSilent && !isFirstRequestPending
+                ? Math.max(0, suspendAwareClock.nowNs() - Math.max(lastReplyAtNs, silentSinceNs - graceNs))
                 : 0;
     }
 
-    long sinceAnswerNs() {
-        return Math.max(0, suspendAwareClock.nowNs() - answeredAtNs);
+    long lastReplyAgeNs() {
+        return Math.max(0, suspendAwareClock.nowNs() - lastReplyAtNs);
     }
 
     /// Whether the connection has failed since the last reply, so that the peer may have been restarted.
@@ -167,12 +168,12 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     }
 
     /// Whether the peer's machine refuses connections, because the process has ended.
-    boolean isRefused() {
-        return isRefused;
+    boolean isConnectionRefused() {
+        return isConnectionRefused;
     }
 
     /// Whether the peer's process may have ended, which will be known soon.
-    boolean isSuspect() {
+    boolean mayHaveCrashed() {
         return crashDetector.isSuspect();
     }
 
@@ -192,7 +193,7 @@ final class Heartbeat<R> implements Probe.Listener<R> {
     /// Restarts the measurement from zero.
     void restartTimeout() {
         long nowNs = suspendAwareClock.nowNs();
-        answeredAtNs = nowNs;
+        lastReplyAtNs = nowNs;
         silentSinceNs = nowNs;
     }
 

@@ -46,13 +46,13 @@ final class Opinions implements AutoCloseable {
             var down = reply.getDownList().stream()
                     .flatMap(node -> canonicalNodeKey.apply(node).stream())
                     .collect(Collectors.toSet());
-            lastOpinion = new Opinion(down, heartbeat.askedAtNs());
+            lastOpinion = new Opinion(down, heartbeat.lastRequestAtNs());
             return true;
         }
     }
 
-    /// @param askedAtNs time of the request, because a slow reply may be out of date
-    private record Opinion(Set<String> downNodeKeys, long askedAtNs) {}
+    /// @param requestedAtNs time of the request, because a slow reply may be out of date
+    private record Opinion(Set<String> downNodeKeys, long requestedAtNs) {}
 
     /// @param onConnectionFailure called when a connection fails, and when a sentinel has or may have crashed
     /// @param canonicalNodeKey returns this sentinel's copy of a node's key, so that no text of a reply is kept;
@@ -71,7 +71,7 @@ final class Opinions implements AutoCloseable {
     }
 
     /// Sets the other sentinels.
-    void of(Collection<SentinelEntry> sentinels) {
+    void setOtherSentinels(Collection<SentinelEntry> sentinels) {
         otherSentinels.entrySet().removeIf(entry -> {
             boolean gone = !sentinels.contains(entry.getKey());
             if (gone) {
@@ -92,7 +92,8 @@ final class Opinions implements AutoCloseable {
         return otherSentinels.entrySet().stream()
                 .filter(entry -> entry.getKey().getId().equals(id))
                 .map(entry -> entry.getValue().lastOpinion)
-                .mapToLong(last -> last == null ? -1 : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.askedAtNs()))
+                .mapToLong(
+                        last -> last == null ? -1 : TimeUnit.NANOSECONDS.toMillis(clock.nowNs() - last.requestedAtNs()))
                 .findFirst()
                 .orElse(-1);
     }
@@ -100,7 +101,7 @@ final class Opinions implements AutoCloseable {
     /// Why another sentinel refuses this one; empty if it does not.
     String refusalReason(SentinelEntry sentinel) {
         var other = otherSentinels.get(sentinel);
-        return other == null ? "" : other.heartbeat.misconfiguration();
+        return other == null ? "" : other.heartbeat.refusalReason();
     }
 
     /// The sentinels whose processes have ended.
@@ -112,19 +113,19 @@ final class Opinions implements AutoCloseable {
     }
 
     /// Whether a sentinel may have crashed, which will be known soon.
-    boolean isAnySentinelSuspect() {
-        return otherSentinels.values().stream().anyMatch(other -> other.heartbeat.isSuspect());
+    boolean mayAnySentinelHaveCrashed() {
+        return otherSentinels.values().stream().anyMatch(other -> other.heartbeat.mayHaveCrashed());
     }
 
     /// How many of the others considered the node to be down within the last second.
     int against(String nodeKey) {
-        return sentinelsWith(opinion -> opinion.downNodeKeys().contains(nodeKey))
+        return sentinelsWithOpinion(opinion -> opinion.downNodeKeys().contains(nodeKey))
                 .size();
     }
 
     /// Which of the others considered the node to be up within the last second.
     List<SentinelEntry> sentinelsReaching(String nodeKey) {
-        return sentinelsWith(opinion -> !opinion.downNodeKeys().contains(nodeKey));
+        return sentinelsWithOpinion(opinion -> !opinion.downNodeKeys().contains(nodeKey));
     }
 
     /// Whether this many are a majority of all sentinels.
@@ -132,12 +133,12 @@ final class Opinions implements AutoCloseable {
         return 2 * count > otherSentinels.size() + 1;
     }
 
-    private List<SentinelEntry> sentinelsWith(Predicate<Opinion> condition) {
+    private List<SentinelEntry> sentinelsWithOpinion(Predicate<Opinion> condition) {
         long now = clock.nowNs();
         return otherSentinels.entrySet().stream()
                 .filter(entry -> {
                     var last = entry.getValue().lastOpinion;
-                    return last != null && now - last.askedAtNs() < OPINION_AGE_NS_MAX && condition.test(last);
+                    return last != null && now - last.requestedAtNs() < OPINION_AGE_NS_MAX && condition.test(last);
                 })
                 .map(Map.Entry::getKey)
                 .toList();
@@ -145,6 +146,6 @@ final class Opinions implements AutoCloseable {
 
     @Override
     public void close() {
-        of(Set.of());
+        setOtherSentinels(Set.of());
     }
 }

@@ -37,7 +37,7 @@ public final class ReplicationInfo {
 
     /// The addresses of the first 256 replicas, without ids. Parses the text, so the event loop must not call it.
     public List<NodeEntry> replicas() {
-        return replicaLines().map(ReplicationInfo::address).toList();
+        return replicaLines().map(ReplicationInfo::toNodeEntry).toList();
     }
 
     /// Changes when [#replicas()] does.
@@ -47,14 +47,14 @@ public final class ReplicationInfo {
 
     /// The address of a replica's master, without its id.
     public Optional<NodeEntry> master() {
-        return MASTER_PATTERN.matcher(text).results().findFirst().map(ReplicationInfo::address);
+        return MASTER_PATTERN.matcher(text).results().findFirst().map(ReplicationInfo::toNodeEntry);
     }
 
     private Stream<MatchResult> replicaLines() {
         return REPLICA_PATTERN.matcher(text).results().limit(REPLICAS_MAX);
     }
 
-    private static NodeEntry address(MatchResult hostAndPort) {
+    private static NodeEntry toNodeEntry(MatchResult hostAndPort) {
         int port = Integer.parseInt(hostAndPort.group(2));
         return NodeEntry.newBuilder()
                 .setHost(hostAndPort.group(1))

@@ -39,7 +39,7 @@ final class WatchedNode implements AutoCloseable {
     volatile long downSinceNs;
 
     /// Whether the last reply came from another node that now has this address.
-    volatile boolean isReplaced;
+    volatile boolean isOtherNodeAtAddress;
 
     /// The last refusal to change the role that was logged.
     String loggedRefusal = "";
@@ -73,7 +73,7 @@ final class WatchedNode implements AutoCloseable {
                         clock,
                         suspendAwareClock,
                         listener -> probes.newInfoProbe(node, this::shard, listener),
-                        this::onInfo,
+                        this::onInfoReply,
                         () -> {})
                 : null;
     }
@@ -110,19 +110,19 @@ final class WatchedNode implements AutoCloseable {
 
     /// Processes a reply. Returns false if it comes from another node that now has this address.
     private boolean onStatusReply(StatusReply reply) {
-        isReplaced = !node.getId().isEmpty() && !node.getId().equals(reply.getNodeId());
-        if (isReplaced) {
+        isOtherNodeAtAddress = !node.getId().isEmpty() && !node.getId().equals(reply.getNodeId());
+        if (isOtherNodeAtAddress) {
             return false;
         }
         var before = observation;
-        observation = new Observation(reply, statusHeartbeat.askedAtNs());
-        if (before == null || !sameRole(before.status(), reply)) {
+        observation = new Observation(reply, statusHeartbeat.lastRequestAtNs());
+        if (before == null || !hasSameReplicationState(before.status(), reply)) {
             onChange.run();
         }
         return true;
     }
 
-    private static boolean sameRole(StatusReply a, StatusReply b) {
+    private static boolean hasSameReplicationState(StatusReply a, StatusReply b) {
         return a.getRole() == b.getRole()
                 && a.getPromisedEpoch() == b.getPromisedEpoch()
                 && a.getMasterId().equals(b.getMasterId())
@@ -130,7 +130,7 @@ final class WatchedNode implements AutoCloseable {
                 && a.getLinkUp() == b.getLinkUp();
     }
 
-    private boolean onInfo(String reply) {
+    private boolean onInfoReply(String reply) {
         boolean isFirst = replicationInfo.text().isEmpty();
         replicationInfo = new ReplicationInfo(reply);
         if (isFirst) {
@@ -175,13 +175,13 @@ final class WatchedNode implements AutoCloseable {
         return directives().downAfterMs() * NS_PER_MS;
     }
 
-    long sinceAnswerNs() {
-        return Math.max(statusHeartbeat.sinceAnswerNs(), pingHeartbeat.sinceAnswerNs());
+    long lastReplyAgeNs() {
+        return Math.max(statusHeartbeat.lastReplyAgeNs(), pingHeartbeat.lastReplyAgeNs());
     }
 
     /// Whether the node's machine refuses connections, because the process has ended.
-    boolean isRefused() {
-        return statusHeartbeat.isRefused() || pingHeartbeat.isRefused();
+    boolean isConnectionRefused() {
+        return statusHeartbeat.isConnectionRefused() || pingHeartbeat.isConnectionRefused();
     }
 
     /// Whether the connection for status requests has failed since the last reply.
@@ -190,8 +190,8 @@ final class WatchedNode implements AutoCloseable {
     }
 
     /// Whether the node may have crashed, which will be known soon.
-    boolean isSuspect() {
-        return directives().detectsCrashes() && (statusHeartbeat.isSuspect() || pingHeartbeat.isSuspect());
+    boolean mayHaveCrashed() {
+        return directives().detectsCrashes() && (statusHeartbeat.mayHaveCrashed() || pingHeartbeat.mayHaveCrashed());
     }
 
     /// Whether the node's process has ended: both connections are refused.
@@ -201,7 +201,7 @@ final class WatchedNode implements AutoCloseable {
 
     /// Why the node does not let this sentinel change its role; empty if it does, or if that is not known.
     String refusalReason() {
-        var login = statusHeartbeat.misconfiguration();
+        var login = statusHeartbeat.refusalReason();
         return login.isEmpty() ? missingPermission() : login;
     }
 
@@ -234,7 +234,7 @@ final class WatchedNode implements AutoCloseable {
         if (last == null || statusHeartbeat.hasConnectionFailed()) {
             return null;
         }
-        return clock.nowNs() - last.askedAtNs()
+        return clock.nowNs() - last.requestedAtNs()
                         < Math.max(200 * NS_PER_MS, (PINGS_PER_STATUS_REQUEST + 1) * pingPeriodNs())
                 ? last
                 : null;

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /// The Raft group of the sentinels, as one of its members: the common state, and a way to change it.
 ///
-/// This object and its listeners stay when the sentinel [moves][#move] to another group. Before the start, the state is
-/// empty and there is no leader. Safe for use by any thread. The class is long because it is the only way to the
-/// Raft server, which a move replaces at any time.
+/// This object and its listeners stay when the sentinel [moves][#runGroupMove] to another group. Before the start, the
+/// state is empty and there is no leader. Safe for use by any thread. The class is long because it is the only way to
+/// the Raft server, which a move replaces at any time.
 public final class ControlGroup implements AutoCloseable {
 
     /// The timeout for transferring the leadership.
@@ -41,21 +41,21 @@ public final class ControlGroup implements AutoCloseable {
     private static final long SUCCESSOR_CHECK_MS = 250;
 
     /// How long to wait until this member has applied an entry that the group has committed.
-    private static final long APPLY_MS_MAX = 10_000;
+    private static final long APPLY_WAIT_MS_MAX = 10_000;
 
-    private static final long APPLY_WITHOUT_LEADER_MS_MAX = 1_000;
+    private static final long LEADERLESS_APPLY_WAIT_MS_MAX = 1_000;
 
-    private static final int MAP_COPIES_BYTES_MAX = (int) Math.min(1 << 30, StateLimits.PROCESS.heapBytes() / 4);
+    private static final int MAP_COPIES_BYTES_MAX = (int) Math.min(1 << 30, StateLimits.PROCESS_WIDE.heapBytes() / 4);
 
     /// The heap for the copies of a map in a reply, for each byte of it.
-    private static final int MAP_COPY_FACTOR = 8;
+    private static final int MAP_COPY_HEAP_PER_BYTE = 8;
 
     /// Each change of the group leaves about 1 KB in the heap, because Ratis never forgets a Raft id. A forged
     /// hello message can cause such a change.
-    private static final Semaphore GROUP_CHANGES_OF_PROCESS =
-            new Semaphore((int) (StateLimits.PROCESS.heapBytes() / (16 << 10)));
+    private static final Semaphore PROCESS_GROUP_CHANGE_PERMITS =
+            new Semaphore((int) (StateLimits.PROCESS_WIDE.heapBytes() / (16 << 10)));
 
-    public static final String TOO_MANY_CHANGES =
+    public static final String TOO_MANY_CHANGES_ERROR =
             "this sentinel has changed its group too often, and must be restarted to do it again";
 
     private final RaftDirectory directory;
@@ -66,10 +66,10 @@ public final class ControlGroup implements AutoCloseable {
 
     /// Commits hold the read lock and a move holds the write lock, so that no change goes to a group that this sentinel
     /// is leaving.
-    private final ReentrantReadWriteLock moveLock = new ReentrantReadWriteLock();
+    private final ReentrantReadWriteLock groupMoveLock = new ReentrantReadWriteLock();
 
     /// A removal keeps threads and calls for up to 30 s, also after its caller has left.
-    private final ReentrantLock removalLock = new ReentrantLock();
+    private final ReentrantLock memberRemovalLock = new ReentrantLock();
 
     /// One permit for each byte of heap that the replies to proposals take. Each has the whole map.
     private final Semaphore mapCopyBytePermits = new Semaphore(MAP_COPIES_BYTES_MAX, true);
@@ -102,7 +102,7 @@ public final class ControlGroup implements AutoCloseable {
             PeerServer peerServer,
             Function<HostAndPort, Channel> channels,
             RaftTiming timing) {
-        this(directory, selfAddress, peerServer, channels, timing, GROUP_CHANGES_OF_PROCESS);
+        this(directory, selfAddress, peerServer, channels, timing, PROCESS_GROUP_CHANGE_PERMITS);
     }
 
     ControlGroup(
@@ -131,15 +131,15 @@ public final class ControlGroup implements AutoCloseable {
     public synchronized void start(List<HostAndPort> founders, List<Peer> existing) throws IOException {
         var first = existing.isEmpty() ? Peer.founders(founders) : existing;
         if (directory.hasData()) {
-            RaftIds.PROCESS.admitAll(first);
+            RaftIds.PROCESS_WIDE.admitAll(first);
             startInstance(directory.peerId(), first, /* hasRunBefore= */ true);
         } else {
             var id = existing.isEmpty()
                     ? Peer.founder(selfAddress).id()
                     : uniqueRaftId(Peer.founder(selfAddress).id());
             RaftMessages.checkMemberCount(first.size());
-            RaftIds.PROCESS.admitAll(first);
-            RaftIds.PROCESS.admit(id);
+            RaftIds.PROCESS_WIDE.admitAll(first);
+            RaftIds.PROCESS_WIDE.admit(id);
             createMember(id, first);
         }
         existing.forEach(this::updatePeerAddress);
@@ -183,7 +183,7 @@ public final class ControlGroup implements AutoCloseable {
     private synchronized void startInstance(String id, List<Peer> firstPeers, boolean hasRunBefore) throws IOException {
         requireOpen();
         var own = new Peer(id, selfAddress);
-        var transport = new RaftTransport(channels, timing.electionMsMax());
+        var transport = new RaftTransport(channels, timing.electionTimeoutMsMax());
         transport.updateAddress(own);
         instance = new RaftInstance(
                 directory.path(),
@@ -219,12 +219,13 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Whether Ratis keeps much heap that only a restart of this member frees.
-    boolean retainsMuchHeap() {
+    boolean needsRestartToFreeHeap() {
         var running = instance;
-        return running != null && running.stateMachine.retainedBytes() > StateLimits.PROCESS.heapBytes() / 4;
+        return running != null && running.stateMachine.retainedHeapBytes() > StateLimits.PROCESS_WIDE.heapBytes() / 4;
     }
 
-    /// Stops this member, which stays in the group. [#state()] stays as it is until the next [move][#move].
+    /// Stops this member, which stays in the group. [#state()] stays as it is until the next
+    /// [move][#runGroupMove].
     synchronized void suspend() throws IOException {
         var running = instance;
         if (running != null && !isRemoved() && membersWhileSuspended == null) {
@@ -273,16 +274,16 @@ public final class ControlGroup implements AutoCloseable {
         void run() throws IOException, InterruptedException;
     }
 
-    /// Runs a [move][#move] in which this sentinel takes a new Raft id.
+    /// Runs a [move][#runGroupMove] in which this sentinel takes a new Raft id.
     ///
     /// @throws IOException also if there have been too many; this sentinel then stays in its group
-    public void changeGroup(Move move) throws IOException, InterruptedException {
-        if (!tryCountGroupChange()) {
-            throw new IOException(TOO_MANY_CHANGES);
+    public void runGroupMoveWithNewId(Move move) throws IOException, InterruptedException {
+        if (!tryAcquireGroupChangePermit()) {
+            throw new IOException(TOO_MANY_CHANGES_ERROR);
         }
         var former = instance;
         try {
-            move(move);
+            runGroupMove(move);
         } finally {
             if (former != null && instance == former) {
                 groupChangePermits.release();
@@ -297,20 +298,20 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Called before this process takes a new Raft id; returns false if it has taken too many.
-    public boolean tryCountGroupChange() {
+    public boolean tryAcquireGroupChangePermit() {
         return groupChangePermits.tryAcquire();
     }
 
     /// Runs a move. Until it is complete, [#state()] stays as it was, and commits of other threads wait.
-    public void move(Move move) throws IOException, InterruptedException {
-        moveLock.writeLock().lockInterruptibly();
+    public void runGroupMove(Move move) throws IOException, InterruptedException {
+        groupMoveLock.writeLock().lockInterruptibly();
         try {
             move.run();
             shownState.unfreeze();
             isStateStale = false;
             isBetweenGroups = false;
         } finally {
-            moveLock.writeLock().unlock();
+            groupMoveLock.writeLock().unlock();
         }
     }
 
@@ -378,7 +379,7 @@ public final class ControlGroup implements AutoCloseable {
         if (others.size() == existing.size()) {
             return;
         }
-        try (var client = new GroupClient(new RaftTransport(channels, RaftTiming.DEFAULT.electionMsMax()))) {
+        try (var client = new GroupClient(new RaftTransport(channels, RaftTiming.DEFAULT.electionTimeoutMsMax()))) {
             client.changeMembers(existing, others);
         }
     }
@@ -389,18 +390,18 @@ public final class ControlGroup implements AutoCloseable {
     /// @throws IOException if some of the kept members are not in the group, if the group did not agree, or if
     ///     another call is in progress
     public void keepOnlyMembers(List<HostAndPort> kept) throws IOException {
-        if (!removalLock.tryLock()) {
+        if (!memberRemovalLock.tryLock()) {
             throw new IOException("another removal of members is in progress");
         }
         try {
             removeAllBut(kept);
         } finally {
-            removalLock.unlock();
+            memberRemovalLock.unlock();
         }
     }
 
     private void removeAllBut(List<HostAndPort> kept) throws IOException {
-        var existing = peers();
+        var existing = lastKnownPeers();
         var next =
                 existing.stream().filter(peer -> kept.contains(peer.address())).toList();
         if (next.size() != kept.size() || !next.contains(selfAsPeer())) {
@@ -449,11 +450,11 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     public List<HostAndPort> memberAddresses() {
-        return peers().stream().map(Peer::address).toList();
+        return lastKnownPeers().stream().map(Peer::address).toList();
     }
 
     /// The members of the group; empty if this sentinel has never taken part in one, or has stopped.
-    public List<Peer> agreedPeers() {
+    public List<Peer> establishedPeers() {
         try {
             boolean hasEntries =
                     membersWhileSuspended != null || division().getRaftLog().getNextIndex() > 0;
@@ -463,9 +464,9 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
-    /// The last known members, also after this sentinel was removed. Unlike [#agreedPeers()], they include those of a
-    /// group that it has only begun to found or to enter.
-    public List<Peer> peers() {
+    /// The last known members, also after this sentinel was removed. Unlike [#establishedPeers()], they include
+    /// those of a group that it has only begun to found or to enter.
+    public List<Peer> lastKnownPeers() {
         var configured = configuredPeers();
         var running = instance;
         return configured.isEmpty() && running != null ? running.initialPeers : configured;
@@ -492,7 +493,7 @@ public final class ControlGroup implements AutoCloseable {
     public void updatePeerAddress(Peer member) {
         var running = instance;
         if (running != null && member.isValid()) {
-            running.transport.pruneMovedAddresses(this::peers);
+            running.transport.pruneMovedAddresses(this::lastKnownPeers);
             running.transport.updateAddress(member);
         }
     }
@@ -544,7 +545,7 @@ public final class ControlGroup implements AutoCloseable {
         if (former.isEmpty()) {
             return Optional.empty();
         }
-        var replacement = replacementOf(former.get(), isSuitable);
+        var replacement = leaderReplacementFor(former.get(), isSuitable);
         var successor = replacement.findSuccessor();
         if (successor.isPresent()) {
             replacement.startElection(successor.get());
@@ -564,7 +565,7 @@ public final class ControlGroup implements AutoCloseable {
             if (leader.isPresent() && !leader.get().id().equals(own.id())) {
                 return leader.map(Peer::address);
             }
-            var successor = replacementOf(own, _ -> true).findSuccessor();
+            var successor = leaderReplacementFor(own, _ -> true).findSuccessor();
             if (successor.isEmpty()
                     || System.nanoTime() - beganNs > TimeUnit.MILLISECONDS.toNanos(LEADER_TRANSFER_TIMEOUT_MS)) {
                 return Optional.empty();
@@ -577,7 +578,7 @@ public final class ControlGroup implements AutoCloseable {
         }
     }
 
-    private LeaderReplacement replacementOf(Peer leader, Predicate<HostAndPort> isSuitable) throws IOException {
+    private LeaderReplacement leaderReplacementFor(Peer leader, Predicate<HostAndPort> isSuitable) throws IOException {
         return new LeaderReplacement(requireInstance().transport, selfAsPeer(), configuredPeers(), leader, isSuitable);
     }
 
@@ -594,7 +595,7 @@ public final class ControlGroup implements AutoCloseable {
     }
 
     /// Like [#commit(ControlEntry.Builder)], and waits some seconds until this sentinel has applied the change, too.
-    public ControlOutcome propose(ControlEntry.Builder entry) throws IOException {
+    public ControlOutcome commitAndAwaitApplied(ControlEntry.Builder entry) throws IOException {
         return commit(entry, this::awaitApplied);
     }
 
@@ -602,16 +603,16 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if the group did not answer, or if this sentinel is still behind
     public void catchUp() throws IOException {
-        catchUpWith(GroupClient.noOpEntry());
+        catchUpByCommitting(GroupClient.noOpEntry());
     }
 
     /// Like [#catchUp()], but counts against the rate limit of clients instead of that of failovers and leases.
     public void catchUpForClient() throws IOException {
-        catchUpWith(
+        catchUpByCommitting(
                 ControlEntry.newBuilder().setUnmonitor(Unmonitor.getDefaultInstance())); // no master has an empty name
     }
 
-    private void catchUpWith(ControlEntry.Builder noChange) throws IOException {
+    private void catchUpByCommitting(ControlEntry.Builder noChange) throws IOException {
         commit(noChange, index -> {
             awaitApplied(index);
             if (!isApplied(index)) {
@@ -625,7 +626,7 @@ public final class ControlGroup implements AutoCloseable {
     ///
     /// @throws IOException if the group did not answer, or has refused the change
     public void commitInOtherGroup(Peer leader, ControlEntry.Builder entry) throws IOException {
-        try (var client = new GroupClient(new RaftTransport(channels, timing.electionMsMax()))) {
+        try (var client = new GroupClient(new RaftTransport(channels, timing.electionTimeoutMsMax()))) {
             var outcome = parseOutcome(client.submit(List.of(leader), entry).getMessage());
             if (!outcome.getAccepted()) {
                 throw new IOException(outcome.getReason());
@@ -649,29 +650,29 @@ public final class ControlGroup implements AutoCloseable {
     private ControlOutcome commit(ControlEntry.Builder entry, AfterCommit after) throws IOException {
         entry.setProposedAtMs(System.currentTimeMillis());
         try {
-            ControlState.requireKnown(entry.build());
+            ControlState.requireSupported(entry.build());
         } catch (UnknownChangeException newer) {
             return ControlOutcome.newBuilder()
                     .setReason(newer.getMessage() + ". Update all sentinels first")
                     .build();
         }
-        int permits = entry.hasProposal() ? reserveMapCopy() : 0;
-        moveLock.readLock().lock();
+        int permits = entry.hasProposal() ? reserveHeapForMapCopy() : 0;
+        groupMoveLock.readLock().lock();
         try {
-            var reply = requireInstance().client.submit(peers(), entry);
+            var reply = requireInstance().client.submit(lastKnownPeers(), entry);
             after.onCommit(reply.getLogIndex());
             return parseOutcome(reply.getMessage());
         } finally {
-            moveLock.readLock().unlock();
+            groupMoveLock.readLock().unlock();
             mapCopyBytePermits.release(permits);
         }
     }
 
     /// Returns the number of permits.
-    private int reserveMapCopy() throws IOException {
+    private int reserveHeapForMapCopy() throws IOException {
         // An earlier proposal may enlarge the map, so a small one counts as larger.
         int bytes = Math.clamp(
-                (long) MAP_COPY_FACTOR * state().map().getSerializedSize(),
+                (long) MAP_COPY_HEAP_PER_BYTE * state().map().getSerializedSize(),
                 MAP_COPIES_BYTES_MAX / 16,
                 MAP_COPIES_BYTES_MAX);
         try {
@@ -686,8 +687,8 @@ public final class ControlGroup implements AutoCloseable {
 
     private static ControlOutcome parseOutcome(Message message) throws InvalidProtocolBufferException {
         var content = message.getContent().asReadOnlyByteBuffer();
-        long heapBytes = StateLimits.parsedBytes(ControlOutcome.getDescriptor(), content.duplicate());
-        if (heapBytes > StateLimits.PROCESS.parsedBytesMax()) {
+        long heapBytes = StateLimits.estimateParsedBytes(ControlOutcome.getDescriptor(), content.duplicate());
+        if (heapBytes > StateLimits.PROCESS_WIDE.parsedBytesMax()) {
             throw new InvalidProtocolBufferException("the leader's reply is malformed, or too large for the heap");
         }
         return ControlOutcome.parseFrom(content);
@@ -697,7 +698,7 @@ public final class ControlGroup implements AutoCloseable {
         long beganNs = System.nanoTime();
         while (!isApplied(index)) {
             long waitedMs = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
-            if (waitedMs > (leaderAddress().isPresent() ? APPLY_MS_MAX : APPLY_WITHOUT_LEADER_MS_MAX)) {
+            if (waitedMs > (leaderAddress().isPresent() ? APPLY_WAIT_MS_MAX : LEADERLESS_APPLY_WAIT_MS_MAX)) {
                 return;
             }
             RaftTransport.pause(1 + waitedMs / 10);

@@ -46,18 +46,18 @@ import org.jspecify.annotations.Nullable;
 /// Entries are applied by a thread of Ratis.
 final class ControlMachine extends BaseStateMachine {
     private static final Logger LOG = Logger.getLogger(ControlMachine.class.getName());
-    private static final String HEAP_REMEDY = "it has as much heap as the leader";
+    private static final String LARGER_HEAP_REMEDY = "it has as much heap as the leader";
 
     private final SimpleStateMachineStorage storage = new SimpleStateMachineStorage();
     private final List<StateListener> listeners = new CopyOnWriteArrayList<>();
     private final Runnable leaveGroup;
-    private final AtomicLong retainedBytes = new AtomicLong();
+    private final AtomicLong retainedHeapBytes = new AtomicLong();
     private final AtomicLong bytesSinceSnapshot = new AtomicLong();
     private volatile ControlState state = ControlState.empty();
 
     /// The log's next index when this sentinel started. Until that index is known, every entry counts as written before
     /// the start.
-    private volatile long firstNewIndex = Long.MAX_VALUE;
+    private volatile long nextIndexAtStart = Long.MAX_VALUE;
 
     /// Whether the log contains a change that needs a newer version or a larger heap. Nothing from there on counts
     /// as applied. Used only by Ratis's thread.
@@ -82,8 +82,8 @@ final class ControlMachine extends BaseStateMachine {
     }
 
     /// Called after the start, with the index of the next entry.
-    void setFirstNewIndex(long nextIndex) {
-        firstNewIndex = nextIndex;
+    void setNextIndexAtStart(long nextIndex) {
+        nextIndexAtStart = nextIndex;
     }
 
     @Override
@@ -134,7 +134,7 @@ final class ControlMachine extends BaseStateMachine {
     private void loadLatestSnapshot() throws IOException {
         var latest = storage.loadLatestSnapshot();
         if (latest == null) {
-            requireNoSnapshot();
+            requireNoUnreadableSnapshot();
             return;
         }
         var before = state;
@@ -146,7 +146,7 @@ final class ControlMachine extends BaseStateMachine {
     }
 
     /// To Ratis, snapshots that it cannot read look like none.
-    private void requireNoSnapshot() throws IOException {
+    private void requireNoUnreadableSnapshot() throws IOException {
         var directory = storageDirectory().getStateMachineDir();
         var names = directory.list();
         if (names == null || Stream.of(names).anyMatch(SimpleStateMachineStorage.SNAPSHOT_REGEX.asMatchPredicate())) {
@@ -158,7 +158,7 @@ final class ControlMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         var log = transaction.getLogEntry();
         bytesSinceSnapshot.addAndGet(log.getSerializedSize());
-        var outcome = apply(log.getStateMachineLogEntry().getLogData(), log.getIndex() >= firstNewIndex);
+        var outcome = apply(log.getStateMachineLogEntry().getLogData(), log.getIndex() >= nextIndexAtStart);
         if (!hasStoppedApplying) {
             updateLastAppliedTermIndex(log.getTerm(), log.getIndex());
         }
@@ -197,16 +197,16 @@ final class ControlMachine extends BaseStateMachine {
 
     @Override
     public void notifyConfigurationChanged(long term, long index, RaftConfigurationProto members) {
-        addRetainedBytes(EntryRate.heapBytes(members.getSerializedSize()));
+        addRetainedHeapBytes(EntryRate.heapBytes(members.getSerializedSize()));
     }
 
-    void addRetainedBytes(long bytes) {
-        retainedBytes.addAndGet(bytes);
+    void addRetainedHeapBytes(long bytes) {
+        retainedHeapBytes.addAndGet(bytes);
     }
 
     /// The heap that Ratis keeps until it stops: for lists of members, and for entries that a snapshot has skipped.
-    long retainedBytes() {
-        return retainedBytes.get();
+    long retainedHeapBytes() {
+        return retainedHeapBytes.get();
     }
 
     @Override
@@ -245,9 +245,9 @@ final class ControlMachine extends BaseStateMachine {
         } catch (InvalidProtocolBufferException notOurs) {
             return refusedOutcome("not an entry: " + notOurs.getMessage());
         }
-        var excess = StateLimits.PROCESS.followerRefusal(entry);
+        var excess = StateLimits.PROCESS_WIDE.followerRefusalReason(entry);
         if (excess.isPresent()) {
-            return leaveGroupUntil(HEAP_REMEDY, excess.get());
+            return leaveGroupUntil(LARGER_HEAP_REMEDY, excess.get());
         }
         var before = state;
         ControlState.Applied applied;
@@ -257,10 +257,10 @@ final class ControlMachine extends BaseStateMachine {
             return leaveGroupUntil("you upgrade it", String.valueOf(newer.getMessage()));
         }
         if (StateLimits.addsData(entry)) {
-            var overload = StateLimits.PROCESS.followerRefusal(
+            var overload = StateLimits.PROCESS_WIDE.followerRefusalReason(
                     before.snapshot(), applied.state().snapshot());
             if (overload.isPresent()) {
-                return leaveGroupUntil(HEAP_REMEDY, overload.get());
+                return leaveGroupUntil(LARGER_HEAP_REMEDY, overload.get());
             }
         }
         state = applied.state();

@@ -29,7 +29,7 @@ import org.apache.ratis.thirdparty.com.google.protobuf.ByteString;
 /// Decides which entries enter the log. An entry in the log reaches every member and survives restarts, so a harmful
 /// one must be refused before. Safe for any thread.
 final class EntryAdmission {
-    private static final StateLimits LIMITS = StateLimits.PROCESS;
+    private static final StateLimits LIMITS = StateLimits.PROCESS_WIDE;
 
     /// Leaves room for the header that Ratis adds.
     private static final int ENTRY_BYTES_MAX =
@@ -47,7 +47,7 @@ final class EntryAdmission {
 
     private final RaftServer server;
     private final Supplier<ControlState> state;
-    private final UnaryOperator<Peer> withPresentAddress;
+    private final UnaryOperator<Peer> withCurrentAddress;
     private final EntryLimits changeLimits = new EntryLimits();
 
     /// Separate, so that the commands of clients cannot delay failovers and leases.
@@ -77,10 +77,10 @@ final class EntryAdmission {
         RaftClientReply run() throws IOException;
     }
 
-    EntryAdmission(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withPresentAddress) {
+    EntryAdmission(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withCurrentAddress) {
         this.server = server;
         this.state = state;
-        this.withPresentAddress = withPresentAddress;
+        this.withCurrentAddress = withCurrentAddress;
     }
 
     /// Commits the entry of a request if it is admitted.
@@ -93,7 +93,7 @@ final class EntryAdmission {
             return refusalReply(request, "the change is larger than " + ENTRY_BYTES_MAX + " bytes");
         }
         var content = request.getMessage().getContent().asReadOnlyByteBuffer();
-        long parsedBytes = StateLimits.parsedBytes(ControlEntry.getDescriptor(), content);
+        long parsedBytes = StateLimits.estimateParsedBytes(ControlEntry.getDescriptor(), content);
         if (parsedBytes > LIMITS.parsedBytesMax()) {
             return refusalReply(request, "the change is malformed, or has too many parts");
         }
@@ -134,7 +134,7 @@ final class EntryAdmission {
     /// Parses one entry at a time and does not keep it, because it may be much larger than its bytes.
     private synchronized Kind kindOf(RaftClientRequest request) throws IOException {
         var entry = parseEntry(request);
-        ControlState.requireKnown(entry);
+        ControlState.requireSupported(entry);
         if (StateLimits.addsData(entry)) {
             return Kind.ADDS_DATA;
         }
@@ -178,7 +178,7 @@ final class EntryAdmission {
         if (!MeasuredHeap.allowsGrowth(parsedBytes, parsedBytes)) {
             return retryLaterReply(request);
         }
-        var reason = LIMITS.leaderRefusal(state.get(), entry);
+        var reason = LIMITS.leaderRefusalReason(state.get(), entry);
         if (reason.isEmpty()) {
             return commit.run();
         }
@@ -200,7 +200,7 @@ final class EntryAdmission {
         var address = new HostAndPort(joining.getHost(), joining.getPort());
         return server.getDivision(RaftIds.GROUP_ID).getRaftConf().getCurrentPeers().stream()
                 .map(Peer::of)
-                .map(withPresentAddress)
+                .map(withCurrentAddress)
                 .noneMatch(peer -> peer.address().equals(address));
     }
 

@@ -30,14 +30,14 @@ final class EntryRate {
 
     /// Returns false if the entry must wait.
     synchronized boolean tryCharge(int entryBytes) {
-        if (!hasRoom()) {
+        if (!hasTokens()) {
             return false;
         }
         charge(entryBytes);
         return true;
     }
 
-    synchronized boolean hasRoom() {
+    synchronized boolean hasTokens() {
         long nowNs = clock.nowNs();
         double periods = (nowNs - refilledAtNs) / (double) period.toNanos();
         availableBytes = Math.min((double) bytesPerPeriod, availableBytes + periods * bytesPerPeriod);

@@ -1,6 +1,6 @@
 package io.redpoll.sentinel.raft;
 
-import static io.redpoll.sentinel.raft.RaftMessages.require;
+import static io.redpoll.sentinel.raft.RaftMessages.requireValid;
 
 import com.google.protobuf.Descriptors.Descriptor;
 import io.redpoll.platform.process.MeasuredHeap;
@@ -40,19 +40,19 @@ import org.apache.ratis.util.MD5FileUtil;
 final class FollowerAdmission {
 
     /// The heap for an entry until it is applied, without its bytes.
-    private static final int UNAPPLIED_ENTRY_BYTES = 384;
+    private static final int HEAP_BYTES_PER_UNAPPLIED_ENTRY = 384;
 
     /// Twice what a leader can have without a commit. A start and a stop wait until the entries are applied.
     private static final int UNAPPLIED_ENTRIES_MAX = 2 * RaftServerConfigKeys.Write.ELEMENT_LIMIT_DEFAULT;
 
     /// Ratis has a segment and a map for each term. It keeps the place of a replaced entry as long as any entry of
     /// that term exists.
-    private static final int TERM_BYTES = 1200;
+    private static final int HEAP_BYTES_PER_TERM = 1200;
 
-    private static final int REPLACED_ENTRY_BYTES = 40;
+    private static final int HEAP_BYTES_PER_REPLACED_ENTRY = 40;
 
     /// How often a request that waits for the log checks whether the member still runs.
-    private static final long ALIVE_CHECK_MS = 200;
+    private static final long ALIVE_CHECK_INTERVAL_MS = 200;
 
     /// Replaces the id of each request with a snapshot. Ratis names a directory after it, and the JDK keeps each such
     /// name until the process ends.
@@ -71,7 +71,7 @@ final class FollowerAdmission {
     private final NavigableMap<Long, Integer> unappliedBytesByIndex = new TreeMap<>();
 
     /// Whether the entries that the log had at the start are charged.
-    private boolean hasChargedLog;
+    private boolean isExistingLogCharged;
 
     /// The term of the last entry that was charged.
     private long lastChargedTerm;
@@ -92,7 +92,7 @@ final class FollowerAdmission {
     }
 
     synchronized AppendEntriesReplyProto appendEntries(ByteBuffer bytes) throws IOException {
-        require(bytes.remaining() <= 2 * RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
+        requireValid(bytes.remaining() <= 2 * RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
         var request =
                 RaftMessages.parse(AppendEntriesRequestProto.getDefaultInstance(), bytes, limits.parsedBytesMax())
                         .toBuilder()
@@ -108,7 +108,7 @@ final class FollowerAdmission {
             return appendAndWait(request);
         }
         checkEntries(request);
-        if (!hasChargedLog) {
+        if (!isExistingLogCharged) {
             chargeExistingLog();
         }
         long replacedFrom = firstConflictIndex(request.getEntriesList());
@@ -123,7 +123,7 @@ final class FollowerAdmission {
         var reply = appendOrChargeMembers(request);
         if (reply.getResult() == AppendEntriesReplyProto.AppendResult.SUCCESS) {
             if (replacedCount > 0) {
-                memberListRate.charge(Math.toIntExact(REPLACED_ENTRY_BYTES * replacedCount));
+                memberListRate.charge(Math.toIntExact(HEAP_BYTES_PER_REPLACED_ENTRY * replacedCount));
                 unappliedBytesByIndex.tailMap(replacedFrom).clear();
             }
             request.getEntriesList().forEach(this::chargeEntry);
@@ -150,7 +150,7 @@ final class FollowerAdmission {
         var reply = server.appendEntriesAsync(request);
         while (true) {
             try {
-                return reply.get(ALIVE_CHECK_MS, TimeUnit.MILLISECONDS);
+                return reply.get(ALIVE_CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
             } catch (TimeoutException pending) {
                 if (!member.getInfo().isAlive()) {
                     var failure = new IOException("the Raft member has stopped", pending);
@@ -173,13 +173,14 @@ final class FollowerAdmission {
         long term = snapshot != null && firstIndex == snapshot.getIndex() + 1 ? snapshot.getTerm() : 1;
         term = Math.max(term, request.getPreviousLog().getTerm());
         for (var entry : request.getEntriesList()) {
-            require(entry.getTerm() >= term, "term");
-            require(entry.getSerializedSize() <= RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
+            requireValid(entry.getTerm() >= term, "term");
+            requireValid(entry.getSerializedSize() <= RaftMessages.ENTRY_SIZE_MAX.getSize(), "size");
             term = entry.getTerm();
             switch (entry.getLogEntryBodyCase()) {
                 case STATEMACHINELOGENTRY -> checkChange(entry.getStateMachineLogEntry());
                 case CONFIGURATIONENTRY -> checkMembers(entry.getConfigurationEntry());
-                case METADATAENTRY -> require(entry.getMetadataEntry().getCommitIndex() < entry.getIndex(), "index");
+                case METADATAENTRY ->
+                    requireValid(entry.getMetadataEntry().getCommitIndex() < entry.getIndex(), "index");
                 case LOGENTRYBODY_NOT_SET -> throw new IOException("the Raft message has an empty entry");
             }
         }
@@ -187,17 +188,18 @@ final class FollowerAdmission {
 
     private void checkChange(StateMachineLogEntryProto change) throws IOException {
         RaftMessages.checkClientId(change.getClientId());
-        require(!change.hasStateMachineEntry() && change.getType() == StateMachineLogEntryProto.Type.WRITE, "entry");
+        requireValid(
+                !change.hasStateMachineEntry() && change.getType() == StateMachineLogEntryProto.Type.WRITE, "entry");
         var entry = ControlEntry.parseFrom(requireParsable(ControlEntry.getDescriptor(), change.getLogData()));
-        require(
+        requireValid(
                 !StateLimits.addsData(entry)
                         || StateLimits.describeInvalidField(entry).isEmpty(),
                 "entry");
     }
 
     private ByteBuffer requireParsable(Descriptor type, ByteString bytes) throws IOException {
-        long parsedBytes = StateLimits.parsedBytes(type, bytes.asReadOnlyByteBuffer());
-        require(parsedBytes <= limits.parsedBytesMax(), "content");
+        long parsedBytes = StateLimits.estimateParsedBytes(type, bytes.asReadOnlyByteBuffer());
+        requireValid(parsedBytes <= limits.parsedBytesMax(), "content");
         if (!StateLimits.heapAllowsParsing(parsedBytes)) {
             throw new IOException("the heap of this sentinel is too full for the message");
         }
@@ -205,7 +207,7 @@ final class FollowerAdmission {
     }
 
     private static void checkMembers(RaftConfigurationProto members) throws IOException {
-        require(
+        requireValid(
                 members.getPeersCount() > 0 && members.getListenersCount() + members.getOldListenersCount() == 0,
                 "list of members");
         RaftMessages.checkMembers(members.getOldPeersList(), members.getPeersList());
@@ -213,20 +215,20 @@ final class FollowerAdmission {
 
     /// Later entries do not count, so that a new leader can always replace entries that were never committed.
     private boolean hasRoomFor(List<LogEntryProto> entries, long replacedCount) throws IOException {
-        forgetApplied();
+        forgetAppliedEntries();
         var earlier =
                 unappliedBytesByIndex.headMap(entries.getFirst().getIndex()).values();
         long earlierBytes = earlier.stream().mapToLong(Integer::longValue).sum();
         long terms =
                 entries.stream().mapToLong(LogEntryProto::getTerm).distinct().count();
         long newBytes = entries.stream()
-                .mapToLong(entry -> UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize())
+                .mapToLong(entry -> HEAP_BYTES_PER_UNAPPLIED_ENTRY + entry.getSerializedSize())
                 .sum();
         return earlier.size() <= UNAPPLIED_ENTRIES_MAX
-                && earlierBytes + (terms - 1) * TERM_BYTES <= limits.heapBytes() / 2
+                && earlierBytes + (terms - 1) * HEAP_BYTES_PER_TERM <= limits.heapBytes() / 2
                 && MeasuredHeap.allowsGrowth(earlierBytes + newBytes, newBytes)
-                && changeRate.hasRoom()
-                && (memberListRate.hasRoom()
+                && changeRate.hasTokens()
+                && (memberListRate.hasTokens()
                         || (entries.stream().noneMatch(LogEntryProto::hasConfigurationEntry) && replacedCount == 0));
     }
 
@@ -252,14 +254,14 @@ final class FollowerAdmission {
                 chargeUnapplied(entry);
             }
         }
-        hasChargedLog = true;
+        isExistingLogCharged = true;
     }
 
     private void chargeUnapplied(LogEntryProto entry) {
-        int termBytes = entry.getTerm() == lastChargedTerm ? 0 : TERM_BYTES;
+        int termBytes = entry.getTerm() == lastChargedTerm ? 0 : HEAP_BYTES_PER_TERM;
         lastChargedTerm = entry.getTerm();
         unappliedBytesByIndex.merge(
-                entry.getIndex(), termBytes + UNAPPLIED_ENTRY_BYTES + entry.getSerializedSize(), Math::max);
+                entry.getIndex(), termBytes + HEAP_BYTES_PER_UNAPPLIED_ENTRY + entry.getSerializedSize(), Math::max);
     }
 
     private void chargeEntry(LogEntryProto entry) {
@@ -279,11 +281,12 @@ final class FollowerAdmission {
         RaftMessages.checkTermOrIndex(members.getIndex());
         checkMembers(members.getConfigurationEntry());
         checkSnapshotState(checkedSnapshotFile(request));
-        if (!memberListRate.hasRoom() || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {
+        if (!memberListRate.hasTokens()
+                || division().getStateMachine().getLifeCycleState() != LifeCycle.State.RUNNING) {
             throw new IOException("this sentinel cannot take another snapshot yet");
         }
         memberListRate.charge(members.getSerializedSize());
-        forgetApplied();
+        forgetAppliedEntries();
         var reply = installOrCleanUp(request);
         if (reply.getResult() == InstallSnapshotResult.SUCCESS) {
             chargeSkippedEntries(request.getSnapshotChunk().getTermIndex().getIndex());
@@ -313,13 +316,13 @@ final class FollowerAdmission {
     private void chargeSkippedEntries(long snapshotIndex) throws IOException {
         var covered = unappliedBytesByIndex.headMap(snapshotIndex, true);
         if (division().getStateMachine() instanceof ControlMachine machine) {
-            machine.addRetainedBytes(
+            machine.addRetainedHeapBytes(
                     covered.values().stream().mapToLong(Integer::longValue).sum());
         }
         covered.clear();
     }
 
-    private void forgetApplied() throws IOException {
+    private void forgetAppliedEntries() throws IOException {
         unappliedBytesByIndex
                 .headMap(division().getInfo().getLastAppliedIndex(), true)
                 .clear();
@@ -331,30 +334,30 @@ final class FollowerAdmission {
         var snapshot = request.getSnapshotChunk();
         var last = snapshot.getTermIndex();
         RaftMessages.checkTermOrIndex(last.getIndex());
-        require(last.getTerm() > 0 && last.getTerm() <= request.getLeaderTerm(), "term");
-        require(snapshot.getDone() && snapshot.getFileChunksCount() == 1, "snapshot");
+        requireValid(last.getTerm() > 0 && last.getTerm() <= request.getLeaderTerm(), "term");
+        requireValid(snapshot.getDone() && snapshot.getFileChunksCount() == 1, "snapshot");
         var file = snapshot.getFileChunks(0);
         var name = "sm/" + SimpleStateMachineStorage.getSnapshotFileName(last.getTerm(), last.getIndex());
-        require(
+        requireValid(
                 snapshot.getRequestId().matches("[0-9a-f-]{36}")
                         && file.getFilename().equals(name),
                 "file name");
         var digest = MD5FileUtil.newMD5();
         digest.update(file.getData().asReadOnlyByteBuffer());
         boolean isIntact = file.getFileDigest().equals(ByteString.copyFrom(digest.digest()));
-        require(file.getDone() && file.getOffset() == 0 && isIntact, "snapshot");
+        requireValid(file.getDone() && file.getOffset() == 0 && isIntact, "snapshot");
         return file.getData();
     }
 
     private void checkSnapshotState(ByteString file) throws IOException {
         var next = ControlSnapshot.parseFrom(requireParsable(ControlSnapshot.getDescriptor(), file));
         var refusal = StateLimits.describeInvalidField(next)
-                .or(() -> limits.followerRefusal(state.get().snapshot(), next));
+                .or(() -> limits.followerRefusalReason(state.get().snapshot(), next));
         if (refusal.isPresent()) {
             throw new IOException(refusal.get());
         }
         try {
-            ControlState.requireUsable(next);
+            ControlState.requireLoadable(next);
         } catch (RuntimeException unusable) { // once it is on disk, each start would fail
             throw new IOException("this sentinel cannot use the snapshot: " + unusable, unusable);
         }

@@ -51,15 +51,16 @@ final class GroupClient implements AutoCloseable {
     /// How many addresses outside the given members one request may try, because a reply can name any leader.
     static final int UNKNOWN_LEADERS_MAX = 3;
 
-    private static final long PAUSE_MS_MAX = 200;
-    private static final long EMPTY_ENTRY_PERIOD_MS_MIN = 1_000;
+    private static final long RETRY_PAUSE_MS_MAX = 200;
+    private static final long NO_OP_PERIOD_MS_MIN = 1_000;
 
     /// Ratis gives up a change whose new members are gone only if it gets no entry for an election timeout.
-    private static final long EMPTY_ENTRY_PERIOD_MS_MAX = 8_000;
+    private static final long NO_OP_PERIOD_MS_MAX = 8_000;
 
     /// One permit for each open attempt of a request besides its first. Each has a thread and a call, for which
     /// the caller is not charged.
-    private static final Semaphore EXTRA_ATTEMPT_PERMITS = new Semaphore((int) (StateLimits.PROCESS.heapBytes() >> 15));
+    private static final Semaphore EXTRA_ATTEMPT_PERMITS =
+            new Semaphore((int) (StateLimits.PROCESS_WIDE.heapBytes() >> 15));
 
     private final ClientId id = ClientId.randomId();
     private final RaftTransport transport;
@@ -82,7 +83,7 @@ final class GroupClient implements AutoCloseable {
         var message = Message.valueOf(ByteString.copyFrom(entry.build().toByteArray()));
         return send(
                 members,
-                entry.hasProposal() ? StateLimits.PROCESS.stateBytesMax() : 0,
+                entry.hasProposal() ? StateLimits.PROCESS_WIDE.stateBytesMax() : 0,
                 to -> RaftClientRequest.newBuilder()
                         .setClientId(id)
                         .setServerId(to)
@@ -95,22 +96,22 @@ final class GroupClient implements AutoCloseable {
 
     /// Replaces the members, if the group still has the existing ones.
     void changeMembers(List<Peer> existing, List<Peer> next) throws IOException {
-        RaftIds.PROCESS.admitAll(existing);
-        RaftIds.PROCESS.admitAll(next);
+        RaftIds.PROCESS_WIDE.admitAll(existing);
+        RaftIds.PROCESS_WIDE.admitAll(next);
         long call = CallId.getAndIncrement();
         var arguments = SetConfigurationRequest.Arguments.newBuilder()
                 .setMode(SetConfigurationRequest.Mode.COMPARE_AND_SET)
-                .setServersInCurrentConf(existing.stream().map(Peer::toRaft).toList())
-                .setServersInNewConf(next.stream().map(Peer::toRaft).toList())
+                .setServersInCurrentConf(existing.stream().map(Peer::toRaftPeer).toList())
+                .setServersInNewConf(next.stream().map(Peer::toRaftPeer).toList())
                 .build();
         var change = startCall(
                 () -> send(existing, 0, to -> new SetConfigurationRequest(id, to, RaftIds.GROUP_ID, call, arguments)));
         // If the leader has missed a reply from a new member, it learns that the member is up to date only after
         // sending another entry.
         Future<RaftClientReply> emptyEntry = null;
-        long periodMs = EMPTY_ENTRY_PERIOD_MS_MIN;
+        long periodMs = NO_OP_PERIOD_MS_MIN;
         while (awaitReply(change, periodMs) == null) {
-            periodMs = Math.min(periodMs + periodMs / 2, EMPTY_ENTRY_PERIOD_MS_MAX);
+            periodMs = Math.min(periodMs + periodMs / 2, NO_OP_PERIOD_MS_MAX);
             if (emptyEntry == null || emptyEntry.isDone()) {
                 emptyEntry = startCall(() -> submit(existing, noOpEntry()));
             }
@@ -121,7 +122,7 @@ final class GroupClient implements AutoCloseable {
     ///
     /// @throws IOException if the successor does not lead after the timeout; it may still do so later
     void transferLeadership(Peer leader, Peer successor, long timeoutMs) throws IOException {
-        transport.addRaftPeers(List.of(leader.toRaft()));
+        transport.addRaftPeers(List.of(leader.toRaftPeer()));
         var request = new TransferLeadershipRequest(
                 id, leader.raftId(), RaftIds.GROUP_ID, CallId.getAndIncrement(), successor.raftId(), timeoutMs);
         if (!transport.send(request, timeoutMs + MEMBER_WAIT_MS, 0).isSuccess()) {
@@ -132,10 +133,10 @@ final class GroupClient implements AutoCloseable {
     /// @param mapBytesMax see [RaftTransport#send]
     private RaftClientReply send(List<Peer> members, int mapBytesMax, Function<RaftPeerId, RaftClientRequest> request)
             throws IOException {
-        RaftIds.PROCESS.admitAll(members);
-        transport.addRaftPeers(members.stream().map(Peer::toRaft).toList());
+        RaftIds.PROCESS_WIDE.admitAll(members);
+        transport.addRaftPeers(members.stream().map(Peer::toRaftPeer).toList());
         try (var attempts = new Attempts(members, mapBytesMax, request)) {
-            return attempts.run();
+            return attempts.sendUntilAnswered();
         }
     }
 
@@ -144,7 +145,7 @@ final class GroupClient implements AutoCloseable {
         private final List<Peer> members;
         private final int mapBytesMax;
         private final Function<RaftPeerId, RaftClientRequest> requestFactory;
-        private final long beganNs = System.nanoTime();
+        private final long startedAtNs = System.nanoTime();
         private final Map<RaftPeerId, Future<RaftClientReply>> pendingCalls = new HashMap<>();
         private final Context.CancellableContext context = Context.ROOT.withCancellation();
 
@@ -165,7 +166,7 @@ final class GroupClient implements AutoCloseable {
             this.requestFactory = requestFactory;
         }
 
-        RaftClientReply run() throws IOException {
+        RaftClientReply sendUntilAnswered() throws IOException {
             while (true) {
                 failIfTimedOut();
                 var reply = trySendTo(nextRecipient());
@@ -195,7 +196,7 @@ final class GroupClient implements AutoCloseable {
         }
 
         private long elapsedMs() {
-            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beganNs);
+            return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startedAtNs);
         }
 
         /// The leader as far as it is known, or else the members in turn.
@@ -270,7 +271,7 @@ final class GroupClient implements AutoCloseable {
 
         /// The longer the request has taken, the longer the pause.
         private void backOff() throws InterruptedIOException {
-            RaftTransport.pause(Math.clamp(elapsedMs() / 4, 2, PAUSE_MS_MAX));
+            RaftTransport.pause(Math.clamp(elapsedMs() / 4, 2, RETRY_PAUSE_MS_MAX));
         }
 
         /// Cancels the open attempts, because nobody is charged for their memory any more. An attempt at this

@@ -56,7 +56,7 @@ record LeaderReplacement(
     private Optional<Candidate> askForLastEntry(Peer member) {
         try {
             var reply = transport.requestVote(RequestVoteRequestProto.newBuilder()
-                    .setServerRequest(header(self, member))
+                    .setServerRequest(requestHeader(self, member))
                     .setPreVote(true)
                     .build());
             return Optional.of(new Candidate(member, reply.getLastEntry()));
@@ -68,12 +68,12 @@ record LeaderReplacement(
     /// Makes the successor a candidate, in the name of the leader. It refuses if another member leads by now.
     void startElection(Candidate successor) throws IOException {
         var ignored = transport.startLeaderElection(StartLeaderElectionRequestProto.newBuilder()
-                .setServerRequest(header(leader, successor.peer))
+                .setServerRequest(requestHeader(leader, successor.peer))
                 .setLeaderLastEntry(successor.lastEntry)
                 .build());
     }
 
-    private static RaftRpcRequestProto.Builder header(Peer from, Peer to) {
+    private static RaftRpcRequestProto.Builder requestHeader(Peer from, Peer to) {
         return RaftRpcRequestProto.newBuilder()
                 .setRaftGroupId(RaftGroupIdProto.newBuilder().setId(RaftIds.GROUP_ID.toByteString()))
                 .setRequestorId(from.raftId().toByteString())

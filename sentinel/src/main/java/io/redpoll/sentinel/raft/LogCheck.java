@@ -62,9 +62,9 @@ final class LogCheck {
     /// A crash may have come between a file and its checksum, so a missing checksum is no damage.
     private void verifyChecksum(Path checked) throws IOException {
         currentFile = checked;
-        require(Files.exists(currentFile));
+        requireIntact(Files.exists(currentFile));
         var stored = MD5FileUtil.readStoredMd5ForFile(currentFile.toFile());
-        require(stored == null || stored.equals(MD5FileUtil.computeMd5ForFile(currentFile.toFile())));
+        requireIntact(stored == null || stored.equals(MD5FileUtil.computeMd5ForFile(currentFile.toFile())));
     }
 
     /// Ratis may load either of the snapshots that it keeps.
@@ -93,7 +93,7 @@ final class LogCheck {
                     CorruptionPolicy.EXCEPTION,
                     null,
                     entry -> {
-                        require(entry.getIndex() <= lastEntry.getIndex() + 1);
+                        requireIntact(entry.getIndex() <= lastEntry.getIndex() + 1);
                         advanceLastEntry(TermIndex.valueOf(entry));
                         hasMembersInLog |= entry.hasConfigurationEntry();
                     });
@@ -108,14 +108,15 @@ final class LogCheck {
     private void readVote() throws IOException {
         currentFile = RaftDirectory.voteFile(groupDirectory);
         if (!Files.exists(currentFile)) {
-            require(listSubdirectory("current").isEmpty());
+            requireIntact(listSubdirectory("current").isEmpty());
             return;
         }
         var vote = new Properties();
         try (var text = Files.newBufferedReader(currentFile, StandardCharsets.UTF_8)) {
             vote.load(text);
         }
-        require(vote.containsKey("votedFor") && Long.parseLong(vote.getProperty("term", "")) >= lastEntry.getTerm());
+        requireIntact(
+                vote.containsKey("votedFor") && Long.parseLong(vote.getProperty("term", "")) >= lastEntry.getTerm());
     }
 
     /// Ratis leaves the file empty on a full disk. It then takes the members from the log.
@@ -125,9 +126,9 @@ final class LogCheck {
             var members = LogEntryProto.parseFrom(Files.readAllBytes(currentFile))
                     .getConfigurationEntry()
                     .getPeersList();
-            require(!members.isEmpty());
-            members.forEach(
-                    member -> require(HostAndPort.parse(member.getAddress()).port() > 0));
+            requireIntact(!members.isEmpty());
+            members.forEach(member ->
+                    requireIntact(HostAndPort.parse(member.getAddress()).port() > 0));
         }
     }
 
@@ -140,7 +141,7 @@ final class LogCheck {
         }
     }
 
-    private static void require(boolean isIntact) {
+    private static void requireIntact(boolean isIntact) {
         if (!isIntact) {
             throw new IllegalStateException("the file is damaged");
         }

@@ -9,9 +9,9 @@ import org.apache.ratis.rpc.CallId;
 /// Takes a snapshot when the entries since the last one are large. Ratis only counts them, and keeps all of them in
 /// the heap.
 final class LogCompaction implements PeriodicCheck {
-    static final long SNAPSHOT_THRESHOLD_BYTES = StateLimits.PROCESS.heapBytes() / 8;
+    static final long SNAPSHOT_THRESHOLD_BYTES = StateLimits.PROCESS_WIDE.heapBytes() / 8;
 
-    private static final long CHECK_MS = 500;
+    private static final long CHECK_INTERVAL_MS = 500;
     private static final ClientId CLIENT_ID = ClientId.randomId();
 
     private final ControlGroup group;
@@ -22,7 +22,7 @@ final class LogCompaction implements PeriodicCheck {
 
     @Override
     public long intervalMs() {
-        return CHECK_MS;
+        return CHECK_INTERVAL_MS;
     }
 
     @Override

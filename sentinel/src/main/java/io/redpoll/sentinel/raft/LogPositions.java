@@ -12,7 +12,7 @@ import org.apache.ratis.server.RaftServer;
 /// index, and may keep about 100 bytes for it as long as the log has an entry of that term. Safe for any thread.
 final class LogPositions {
     /// A candidate or a leader repeats its position until something changes.
-    private static final int RECENT_MAX = 64;
+    private static final int RECENT_POSITIONS_MAX = 64;
 
     private final RaftServer server;
     private final EntryRate unknownPositionRate;
@@ -41,7 +41,7 @@ final class LogPositions {
         if (!unknownPositionRate.tryCharge(0)) {
             throw new IOException("other sentinels have named too many entries that are not in this one's log");
         }
-        if (recentUnknownPositions.size() == RECENT_MAX) {
+        if (recentUnknownPositions.size() == RECENT_POSITIONS_MAX) {
             recentUnknownPositions.removeFirst();
         }
         recentUnknownPositions.addLast(position);

@@ -13,13 +13,13 @@ import java.util.logging.Logger;
 /// Also restarts it if Ratis retains much heap, as after very many elections: it keeps a list of members for each.
 final class LogRecovery implements PeriodicCheck {
     private static final Logger LOG = Logger.getLogger(LogRecovery.class.getName());
-    private static final long CHECK_MS = 2_000;
+    private static final long CHECK_INTERVAL_MS = 2_000;
 
     /// Enough for a new segment of the log, a vote and a snapshot.
     private static final long FREE_DISK_BYTES_MIN = 256 << 10;
 
     /// A candidate that works asks for votes once in each election timeout.
-    private static final long SILENT_ELECTIONS_MAX = 3;
+    private static final long SILENT_ELECTION_TIMEOUTS_MAX = 3;
 
     private final ControlGroup group;
     private final Path directory;
@@ -37,7 +37,7 @@ final class LogRecovery implements PeriodicCheck {
 
     @Override
     public long intervalMs() {
-        return CHECK_MS;
+        return CHECK_INTERVAL_MS;
     }
 
     @Override
@@ -51,12 +51,12 @@ final class LogRecovery implements PeriodicCheck {
                     "This sentinel cannot write its Raft log, and leaves the decisions to the others until it can: {0}",
                     ErrorText.of(failure));
         }
-        boolean isSilent =
-                group.isSilentCandidate(SILENT_ELECTIONS_MAX * group.timing().electionMsMax());
+        boolean isSilent = group.isSilentCandidate(
+                SILENT_ELECTION_TIMEOUTS_MAX * group.timing().electionTimeoutMsMax());
         boolean mayBeStuck = !isFull
                 && (wasDiskFull || (wasSilentCandidate && isSilent))
                 && group.leaderAddress().isEmpty();
-        if (failure != null || mayBeStuck || group.retainsMuchHeap()) {
+        if (failure != null || mayBeStuck || group.needsRestartToFreeHeap()) {
             group.suspend();
         }
         wasDiskFull = isFull;
@@ -65,7 +65,7 @@ final class LogRecovery implements PeriodicCheck {
             resumeMember();
         }
         if (group.isStateStale() && group.leaderAddress().isPresent()) {
-            group.move(this::catchUp);
+            group.runGroupMove(this::catchUp);
             LOG.info("This sentinel writes its Raft log again");
         }
     }

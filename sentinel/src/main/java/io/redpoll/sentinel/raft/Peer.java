@@ -52,7 +52,7 @@ public record Peer(String id, HostAndPort address) {
         return id.length() <= StateLimits.TEXT_LENGTH_MAX && Peer.isValidAddress(address);
     }
 
-    public GroupPeer toWire() {
+    public GroupPeer toGroupPeer() {
         return GroupPeer.newBuilder()
                 .setId(id)
                 .setHost(address.host())
@@ -68,7 +68,7 @@ public record Peer(String id, HostAndPort address) {
         return RaftPeerId.valueOf(id);
     }
 
-    RaftPeer toRaft() {
+    RaftPeer toRaftPeer() {
         return RaftPeer.newBuilder().setId(id).setAddress(address.toString()).build();
     }
 }

@@ -15,7 +15,7 @@ final class RaftIds {
     /// All groups have the same name. Which sentinels belong together is determined by their ids.
     static final RaftGroupId GROUP_ID = RaftGroupId.valueOf(UUID.fromString("72656470-6f6c-4c00-8000-73656e74696e"));
 
-    static final RaftIds PROCESS = new RaftIds(StateLimits.PROCESS.heapBytes() / 4);
+    static final RaftIds PROCESS_WIDE = new RaftIds(StateLimits.PROCESS_WIDE.heapBytes() / 4);
 
     private final Set<String> knownIds = new HashSet<>();
     private final long bytesMax;
@@ -39,7 +39,7 @@ final class RaftIds {
         if (knownIds.contains(id)) {
             return;
         }
-        RaftMessages.require(!id.isEmpty() && id.length() <= StateLimits.TEXT_LENGTH_MAX, "id");
+        RaftMessages.requireValid(!id.isEmpty() && id.length() <= StateLimits.TEXT_LENGTH_MAX, "id");
         if (usedBytes >= bytesMax) {
             throw new IOException("a sentinel has met too many others, and must be restarted to meet a new one");
         }

@@ -31,11 +31,12 @@ final class RaftInstance implements AutoCloseable {
 
     /// How long the leader waits for a reply of a new member before it abandons the change of members. Ratis's default
     /// leaves 3 s for the first reply, which a process that has just started on a busy machine misses.
-    private static final TimeDuration NEW_MEMBER_SILENCE_MAX = TimeDuration.valueOf(15, TimeUnit.SECONDS);
+    private static final TimeDuration NEW_MEMBER_REPLY_TIMEOUT = TimeDuration.valueOf(15, TimeUnit.SECONDS);
 
     private static final SizeInBytes UNLIMITED_SIZE = SizeInBytes.valueOf(Integer.MAX_VALUE);
 
-    private static final TimeDuration LONE_ELECTION_TIMEOUT_MAX = TimeDuration.valueOf(20, TimeUnit.MILLISECONDS);
+    private static final TimeDuration SOLE_MEMBER_ELECTION_TIMEOUT_MAX =
+            TimeDuration.valueOf(20, TimeUnit.MILLISECONDS);
 
     final String id;
 
@@ -68,7 +69,7 @@ final class RaftInstance implements AutoCloseable {
         this.id = self.id();
         this.initialPeers = List.copyOf(initialPeers);
         this.transport = transport;
-        RaftIds.PROCESS.addUnchecked(id);
+        RaftIds.PROCESS_WIDE.addUnchecked(id);
         PrivateFiles.createDirectories(directory);
         stateMachine.addListener(listener);
         stateMachine.addListener(new PrivateLog(new RaftDirectory(directory).groupDirectory()));
@@ -87,7 +88,7 @@ final class RaftInstance implements AutoCloseable {
         start(server, directory);
         var division = server.getDivision(RaftIds.GROUP_ID);
         divisionInfo = division.getInfo();
-        stateMachine.setFirstNewIndex(division.getRaftLog().getNextIndex());
+        stateMachine.setNextIndexAtStart(division.getRaftLog().getNextIndex());
         var own = new RaftService(server, stateMachine::state, transport::withCurrentAddress);
         transport.setLocalService(own);
         service = peerServer.offerServices(own);
@@ -97,7 +98,7 @@ final class RaftInstance implements AutoCloseable {
 
     private static RaftGroup raftGroupOf(List<Peer> peers) {
         return RaftGroup.valueOf(
-                RaftIds.GROUP_ID, peers.stream().map(Peer::toRaft).toList());
+                RaftIds.GROUP_ID, peers.stream().map(Peer::toRaftPeer).toList());
     }
 
     /// If Ratis has one directory and cannot list it, for instance without a free file descriptor, it deletes the log
@@ -133,26 +134,27 @@ final class RaftInstance implements AutoCloseable {
     /// @param isAlone whether this member founds a group of one, in which no other member can become the leader
     private static RaftProperties properties(RaftTiming timing, boolean isAlone) {
         var properties = new RaftProperties();
-        var min = TimeDuration.valueOf(timing.electionMsMin(), TimeUnit.MILLISECONDS);
-        var max = TimeDuration.valueOf(timing.electionMsMax(), TimeUnit.MILLISECONDS);
+        var min = TimeDuration.valueOf(timing.electionTimeoutMsMin(), TimeUnit.MILLISECONDS);
+        var max = TimeDuration.valueOf(timing.electionTimeoutMsMax(), TimeUnit.MILLISECONDS);
         RaftServerConfigKeys.Rpc.setTimeoutMin(properties, min);
         RaftServerConfigKeys.Rpc.setTimeoutMax(properties, max);
         RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMin(properties, isAlone ? TimeDuration.ONE_MILLISECOND : min);
-        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(properties, isAlone ? LONE_ELECTION_TIMEOUT_MAX : max);
+        RaftServerConfigKeys.Rpc.setFirstElectionTimeoutMax(
+                properties, isAlone ? SOLE_MEMBER_ELECTION_TIMEOUT_MAX : max);
         // By default, a leader that has lost its majority is no candidate for 10 s, although it may have the only
         // complete log.
         RaftServerConfigKeys.LeaderElection.setLeaderStepDownWaitTime(properties, max);
         RaftServerConfigKeys.Rpc.setRequestTimeout(properties, max);
         // A group of one may accept two members at once.
         RaftServerConfigKeys.LeaderElection.setMemberMajorityAdd(properties, true);
-        RaftServerConfigKeys.setStagingTimeout(properties, NEW_MEMBER_SILENCE_MAX);
+        RaftServerConfigKeys.setStagingTimeout(properties, NEW_MEMBER_REPLY_TIMEOUT);
         RaftServerConfigKeys.Rpc.setSleepTime(properties, TimeDuration.valueOf(50, TimeUnit.MILLISECONDS));
         // Otherwise Ratis would stop its server, but not the process, after the process was suspended for a minute.
         RaftServerConfigKeys.setCloseThreshold(properties, TimeDuration.valueOf(36_500, TimeUnit.DAYS));
         // By default, each concurrent request starts a thread. The thread only appends the entry to a queue.
         RaftServerConfigKeys.ThreadPool.setClientSize(properties, 1);
         // Entries stay on the heap if the followers answer but do not take them. The default is 64 MB.
-        long uncommittedBytesMax = Math.max(2 << 20, StateLimits.PROCESS.heapBytes() / 8);
+        long uncommittedBytesMax = Math.max(2 << 20, StateLimits.PROCESS_WIDE.heapBytes() / 8);
         RaftServerConfigKeys.Write.setByteLimit(properties, SizeInBytes.valueOf(uncommittedBytesMax));
         // The state is a few kilobytes and changes a few times a day.
         // On the heap, a segment of small entries takes ten times its size.

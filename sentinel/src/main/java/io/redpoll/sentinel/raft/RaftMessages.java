@@ -39,7 +39,7 @@ final class RaftMessages {
 
     /// Terms and indexes may exceed the time in milliseconds by this much. With a fixed limit, a forged term at
     /// the limit would prevent all further elections.
-    private static final long COUNTER_AHEAD_OF_CLOCK_MAX = 1L << 50;
+    private static final long TERM_OR_INDEX_ABOVE_CLOCK_MAX = 1L << 50;
 
     private RaftMessages() {}
 
@@ -68,7 +68,7 @@ final class RaftMessages {
         if (bytes.remaining() > UNCHECKED_BYTES_MAX) {
             var descriptor = Types.RAFT_PROTO_FILE.findMessageTypeByName(
                     type.getDescriptorForType().getName());
-            require(StateLimits.parsedBytes(descriptor, bytes.duplicate()) <= parsedBytesMax, "size");
+            requireValid(StateLimits.estimateParsedBytes(descriptor, bytes.duplicate()) <= parsedBytesMax, "size");
         }
         return (M) DiscardUnknownFieldsParser.wrap(type.getParserForType()).parseFrom(bytes);
     }
@@ -100,18 +100,18 @@ final class RaftMessages {
     }
 
     static void checkClientHeader(RaftRpcRequestProto header) throws IOException {
-        require(
+        requireValid(
                 header.getRoutingTable().getRoutesCount() == 0
                         && header.getRepliedCallIdsCount() == 0
                         && header.getSpanContext().getSerializedSize() == 0,
                 "header");
-        require(header.getTimeoutMs() >= 0 && header.getTimeoutMs() <= REQUEST_MS_MAX, "timeout");
+        requireValid(header.getTimeoutMs() >= 0 && header.getTimeoutMs() <= REQUEST_MS_MAX, "timeout");
         checkClientId(header.getRequestorId());
         checkId(header.getReplyId());
     }
 
     static void checkClientId(ByteString uuid) throws IOException {
-        require(uuid.size() == 2 * Long.BYTES, "client id");
+        requireValid(uuid.size() == 2 * Long.BYTES, "client id");
     }
 
     static void checkServerHeader(RaftRpcRequestProto header, long term) throws IOException {
@@ -127,7 +127,8 @@ final class RaftMessages {
 
     /// Keeps a term or an index from overflowing.
     static void checkTermOrIndex(long counter) throws IOException {
-        require(counter >= 0 && counter <= COUNTER_AHEAD_OF_CLOCK_MAX + System.currentTimeMillis(), "term or index");
+        requireValid(
+                counter >= 0 && counter <= TERM_OR_INDEX_ABOVE_CLOCK_MAX + System.currentTimeMillis(), "term or index");
     }
 
     /// Checks the members before and after a change.
@@ -141,7 +142,7 @@ final class RaftMessages {
     }
 
     static void checkMemberCount(int count) throws IOException {
-        int membersMax = StateLimits.PROCESS.membersMax();
+        int membersMax = StateLimits.PROCESS_WIDE.membersMax();
         if (count > membersMax) {
             throw new IOException("the heap of the sentinels is too small for more than " + membersMax + " members");
         }
@@ -157,8 +158,8 @@ final class RaftMessages {
             boolean hasOneAddress = member.getAdminAddress().isEmpty()
                     && member.getClientAddress().isEmpty()
                     && member.getDataStreamAddress().isEmpty();
-            require(isVoter && hasOneAddress && member.getPriority() == 0 && ids.add(member.getId()), "member");
-            require(isAddress(member.getAddress()), "address");
+            requireValid(isVoter && hasOneAddress && member.getPriority() == 0 && ids.add(member.getId()), "member");
+            requireValid(isAddress(member.getAddress()), "address");
             checkId(member.getId());
         }
     }
@@ -168,11 +169,11 @@ final class RaftMessages {
     }
 
     static void checkId(ByteString id) throws IOException {
-        require(id.isValidUtf8(), "id");
-        RaftIds.PROCESS.admit(id.toStringUtf8());
+        requireValid(id.isValidUtf8(), "id");
+        RaftIds.PROCESS_WIDE.admit(id.toStringUtf8());
     }
 
-    static void require(boolean isValid, String part) throws IOException {
+    static void requireValid(boolean isValid, String part) throws IOException {
         if (!isValid) {
             throw new IOException("the Raft message has an invalid " + part);
         }

@@ -48,7 +48,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     /// A transfer of the leadership has a thread until the successor answers, even after its own timeout.
     private static final long TRANSFER_PAUSE_NS = TimeUnit.MILLISECONDS.toNanos(25);
 
-    private static final long STOP_CHECK_MS = 250;
+    private static final long STOP_CHECK_INTERVAL_MS = 250;
 
     private final RaftServer server;
     private final EntryAdmission entryAdmission;
@@ -57,17 +57,18 @@ final class RaftService extends RaftGrpc.RaftImplBase {
 
     /// Ratis keeps each list of members until it stops. Every new leader writes one.
     private final EntryRate memberListRate =
-            new EntryRate(StateLimits.PROCESS.heapBytes() / 8, Duration.ofDays(1), MonotonicClock.SYSTEM);
+            new EntryRate(StateLimits.PROCESS_WIDE.heapBytes() / 8, Duration.ofDays(1), MonotonicClock.SYSTEM);
 
     private final AtomicLong lastCandidacyTerm = new AtomicLong();
-    private long nextElectionNs = System.nanoTime();
-    private long nextTransferNs = nextElectionNs;
+    private long nextElectionAllowedAtNs = System.nanoTime();
+    private long nextTransferAllowedAtNs = nextElectionAllowedAtNs;
 
     RaftService(RaftServer server, Supplier<ControlState> state, UnaryOperator<Peer> withPresentAddress) {
         this.server = server;
         this.entryAdmission = new EntryAdmission(server, state, withPresentAddress);
-        this.positions = new LogPositions(server, StateLimits.PROCESS.heapBytes());
-        this.followerAdmission = new FollowerAdmission(server, state, memberListRate, positions, StateLimits.PROCESS);
+        this.positions = new LogPositions(server, StateLimits.PROCESS_WIDE.heapBytes());
+        this.followerAdmission =
+                new FollowerAdmission(server, state, memberListRate, positions, StateLimits.PROCESS_WIDE);
     }
 
     /// When machines swap their addresses, a request for one member may reach another one. Ratis itself would answer
@@ -148,12 +149,12 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     }
 
     private synchronized MessageLite startElection(StartLeaderElectionRequestProto request) throws IOException {
-        if (System.nanoTime() - nextElectionNs < 0) {
+        if (System.nanoTime() - nextElectionAllowedAtNs < 0) {
             throw new IOException("it has just started an election");
         }
         var reply = server.startLeaderElection(request);
         if (reply.getServerReply().getSuccess()) {
-            nextElectionNs = System.nanoTime() + ELECTION_PAUSE_NS;
+            nextElectionAllowedAtNs = System.nanoTime() + ELECTION_PAUSE_NS;
         }
         return reply;
     }
@@ -165,7 +166,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
         if (lastCandidacyTerm.get() == term) {
             return;
         }
-        if (!memberListRate.hasRoom()) {
+        if (!memberListRate.hasTokens()) {
             throw new IOException("this sentinel has had too many elections");
         }
         if (lastCandidacyTerm.getAndSet(term) != term) {
@@ -184,7 +185,7 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     private RaftClientReply submit(ByteString bytes, long timeoutMs) throws IOException {
         var entry = parse(RaftClientRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkClientHeader(entry.getRpcRequest());
-        RaftMessages.require(entry.getWrite().getReplication() == ReplicationLevel.MAJORITY, "replication level");
+        RaftMessages.requireValid(entry.getWrite().getReplication() == ReplicationLevel.MAJORITY, "replication level");
         var request = ClientProtoUtils.toRaftClientRequest(entry);
         return entryAdmission.submit(request, () -> awaitReply(server.submitClientRequestAsync(request), timeoutMs));
     }
@@ -193,14 +194,14 @@ final class RaftService extends RaftGrpc.RaftImplBase {
     private RaftClientReply changeMembers(ByteString bytes, long timeoutMs) throws IOException {
         var members = parse(SetConfigurationRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkClientHeader(members.getRpcRequest());
-        RaftMessages.require(
+        RaftMessages.requireValid(
                 members.getMode() == SetConfigurationRequestProto.Mode.COMPARE_AND_SET
                         && members.getPeersCount() > 0
                         && members.getListenersCount() + members.getCurrentListenersCount() == 0,
                 "list of members");
         RaftMessages.checkMembers(members.getCurrentPeersList(), members.getPeersList());
         var request = ClientProtoUtils.toSetConfigurationRequest(members);
-        if (!memberListRate.hasRoom()) {
+        if (!memberListRate.hasTokens()) {
             throw new IOException("the members have changed too often, try again later");
         }
         try {
@@ -218,23 +219,23 @@ final class RaftService extends RaftGrpc.RaftImplBase {
         var transfer = parse(TransferLeadershipRequestProto.getDefaultInstance(), bytes);
         RaftMessages.checkClientHeader(transfer.getRpcRequest());
         RaftMessages.checkId(transfer.getNewLeader().getId());
-        admitTransfer();
+        admitLeadershipTransfer();
         return awaitReply(
                 server.transferLeadershipAsync(ClientProtoUtils.toTransferLeadershipRequest(transfer)), timeoutMs);
     }
 
-    private synchronized void admitTransfer() throws IOException {
-        if (System.nanoTime() - nextTransferNs < 0) {
+    private synchronized void admitLeadershipTransfer() throws IOException {
+        if (System.nanoTime() - nextTransferAllowedAtNs < 0) {
             throw new IOException("it has just begun a transfer of the leadership");
         }
-        nextTransferNs = System.nanoTime() + TRANSFER_PAUSE_NS;
+        nextTransferAllowedAtNs = System.nanoTime() + TRANSFER_PAUSE_NS;
     }
 
     /// Also ends if this member stops, because Ratis may never answer a request that arrives at that moment.
     private RaftClientReply awaitReply(CompletableFuture<RaftClientReply> reply, long timeoutMs) throws IOException {
-        for (long leftMs = timeoutMs; leftMs > 0; leftMs -= STOP_CHECK_MS) {
+        for (long leftMs = timeoutMs; leftMs > 0; leftMs -= STOP_CHECK_INTERVAL_MS) {
             try {
-                return reply.get(Math.min(leftMs, STOP_CHECK_MS), TimeUnit.MILLISECONDS);
+                return reply.get(Math.min(leftMs, STOP_CHECK_INTERVAL_MS), TimeUnit.MILLISECONDS);
             } catch (ExecutionException failed) {
                 throw IOUtils.toIOException(failed);
             } catch (TimeoutException slow) {

@@ -60,7 +60,7 @@ final class RaftTransport implements RaftServerRpc {
     /// The limit for replies without a cluster map.
     private static final int REPLY_BYTES_MAX = 64 << 10;
 
-    private static final int SNAPSHOT_BYTES_MAX = 2 * StateLimits.PROCESS.stateBytesMax();
+    private static final int SNAPSHOT_BYTES_MAX = 2 * StateLimits.PROCESS_WIDE.stateBytesMax();
 
     /// One permit for each byte of the snapshots that are being sent.
     private final Semaphore snapshotBytePermits = new Semaphore(SNAPSHOT_BYTES_MAX, true);
@@ -111,7 +111,7 @@ final class RaftTransport implements RaftServerRpc {
 
     @Override
     public void addRaftPeers(Collection<RaftPeer> peers) {
-        peers.forEach(peer -> RaftIds.PROCESS.addUnchecked(peer.getId().toString()));
+        peers.forEach(peer -> RaftIds.PROCESS_WIDE.addUnchecked(peer.getId().toString()));
         peers.stream().map(Peer::of).forEach(peer -> storedAddresses.put(peer.id(), peer.address()));
     }
 

@@ -11,12 +11,12 @@ import java.util.logging.Logger;
 /// A leader stays if the disks of the others are as slow, because they could not finish an election.
 final class SlowLogWatchdog implements PeriodicCheck {
     private static final Logger LOG = Logger.getLogger(SlowLogWatchdog.class.getName());
-    private static final long NOT_BEHIND = Long.MIN_VALUE;
+    private static final long NOT_BEHIND_INDEX = Long.MIN_VALUE;
 
     private final ControlGroup group;
 
     /// The index of the last flushed entry at the previous check, if a majority had later ones.
-    private long laggingFlushIndex = NOT_BEHIND;
+    private long laggingFlushIndex = NOT_BEHIND_INDEX;
 
     SlowLogWatchdog(ControlGroup group) {
         this.group = group;
@@ -24,14 +24,14 @@ final class SlowLogWatchdog implements PeriodicCheck {
 
     @Override
     public long intervalMs() {
-        return group.timing().electionMsMin();
+        return group.timing().electionTimeoutMsMin();
     }
 
     @Override
     public void check() throws IOException {
         long before = laggingFlushIndex;
         laggingFlushIndex = flushIndexIfBehind();
-        if (laggingFlushIndex != NOT_BEHIND && laggingFlushIndex == before) {
+        if (laggingFlushIndex != NOT_BEHIND_INDEX && laggingFlushIndex == before) {
             group.startElection(group.selfAddress())
                     .ifPresent(candidate -> LOG.log(
                             Level.WARNING, "The disk of the Raft log does not answer, electing {0}", candidate));
@@ -42,10 +42,10 @@ final class SlowLogWatchdog implements PeriodicCheck {
         var division = group.division();
         var followers = division.getInfo().getFollowerMatchIndices();
         if (followers == null) {
-            return NOT_BEHIND; // another member leads
+            return NOT_BEHIND_INDEX; // another member leads
         }
         long flushed = division.getRaftLog().getFlushIndex();
         long ahead = Arrays.stream(followers).filter(index -> index > flushed).count();
-        return 2 * ahead > followers.length + 1 ? flushed : NOT_BEHIND;
+        return 2 * ahead > followers.length + 1 ? flushed : NOT_BEHIND_INDEX;
     }
 }

@@ -34,7 +34,7 @@ public final class AutoRebalance implements AutoCloseable {
     private static final int REPLY_TIMEOUT_MS = 5_000;
 
     /// The speed of each migration in bytes per second, so low that clients do not notice it.
-    private static final long BYTES_PER_SECOND_MAX = 10 << 20;
+    private static final long MIGRATION_BYTES_PER_SECOND_MAX = 10 << 20;
 
     private final ControlGroup group;
     private final Health health;
@@ -52,7 +52,7 @@ public final class AutoRebalance implements AutoCloseable {
         this.channels = channels;
         this.events = events;
         this.clock = clock;
-        this.thread = Thread.ofVirtual().name("rebalance").start(this::run);
+        this.thread = Thread.ofVirtual().name("rebalance").start(this::checkPeriodically);
     }
 
     /// A description of the slots that are moving or should move; empty if there are none, or if another sentinel
@@ -61,18 +61,18 @@ public final class AutoRebalance implements AutoCloseable {
         return advice;
     }
 
-    private void run() {
+    private void checkPeriodically() {
         try {
             while (true) {
                 Thread.sleep(PERIOD_MS);
-                checkIfLeader();
+                checkBalanceIfLeader();
             }
         } catch (InterruptedException closing) {
             Thread.currentThread().interrupt();
         }
     }
 
-    private void checkIfLeader() {
+    private void checkBalanceIfLeader() {
         try {
             if (group.isLeader()) {
                 checkBalance();
@@ -118,18 +118,18 @@ public final class AutoRebalance implements AutoCloseable {
         boolean isQuiet = map.getMovesCount() == 0
                 && map.getTransfersCount() == 0
                 && replies.stream().noneMatch(SlotLoadsReply::getMigrating);
-        var loads = history.add(reports, isQuiet);
+        var loads = history.addReports(reports, isQuiet);
         if (isQuiet) {
             var plan = policy.planMoves(map.getShardsList(), loads.weights(), clock.nowNs());
             moveOrAdvise(
                     mode,
                     map,
-                    RebalancePolicy.stepsThatFit(plan, loads.byteCounts(), roomBytesByMaster(reports)),
+                    RebalancePolicy.stepsThatFitInMemory(plan, loads.byteCounts(), freeBytesByMaster(reports)),
                     loads);
         }
     }
 
-    private static Map<String, Long> roomBytesByMaster(Map<String, LoadHistory.Report> reports) {
+    private static Map<String, Long> freeBytesByMaster(Map<String, LoadHistory.Report> reports) {
         return reports.entrySet().stream()
                 .filter(entry -> entry.getValue().ownLoads().hasRoomBytes())
                 .collect(Collectors.toMap(
@@ -164,7 +164,7 @@ public final class AutoRebalance implements AutoCloseable {
             return;
         }
         if (mode == RebalanceMode.ON) {
-            move(map, policy.begin(plan, loads.byteCounts(), clock.nowNs()));
+            executeSteps(map, policy.startNextBatch(plan, loads.byteCounts(), clock.nowNs()));
         } else if (hasChanged) {
             events.logNotice("The load of the shards differs. cluster-auto-rebalance on would move " + wanted);
         }
@@ -180,12 +180,12 @@ public final class AutoRebalance implements AutoCloseable {
                 .collect(Collectors.joining(", "));
     }
 
-    private void move(ClusterMap map, List<Step> steps) {
+    private void executeSteps(ClusterMap map, List<Step> steps) {
         var slots = new BitSet();
         steps.forEach(step -> slots.set(step.slot()));
         var source = steps.getFirst().source();
         var target = steps.getFirst().target();
-        var refusal = move(map, source, target, slots);
+        var refusal = migrateSlots(map, source, target, slots);
         events.logNotice("Rebalancing: "
                 + (refusal.isEmpty() ? "" : "cannot move ")
                 + "slots " + SlotRanges.format(SlotRanges.fromBitSet(slots)) + " from " + source.getName() + " to "
@@ -193,11 +193,11 @@ public final class AutoRebalance implements AutoCloseable {
                 + (refusal.isEmpty() ? ". In total: " + advice : ": " + refusal));
     }
 
-    private String move(ClusterMap map, ShardEntry source, ShardEntry target, BitSet slots) {
+    private String migrateSlots(ClusterMap map, ShardEntry source, ShardEntry target, BitSet slots) {
         var request = MoveSlotsRequest.newBuilder()
                 .addAllSlots(SlotRanges.fromBitSet(slots))
                 .setTargetId(target.getMaster())
-                .setRateMax(BYTES_PER_SECOND_MAX)
+                .setRateMax(MIGRATION_BYTES_PER_SECOND_MAX)
                 .build();
         try {
             return channels.slotBalanceStub(node(map, source.getMaster()), REPLY_TIMEOUT_MS)

@@ -17,12 +17,12 @@ final class LoadHistory {
     /// The weight of a new value in the average.
     private static final double SMOOTHING_FACTOR = 0.1;
 
-    private final double[] processorShares = new double[HashSlot.COUNT];
+    private final double[] cpuShareBySlot = new double[HashSlot.COUNT];
 
     /// The last report of each node, by node id.
     private Map<String, Report> lastReports = Map.of();
 
-    private boolean wasQuiet;
+    private boolean wasFreeOfMigrations;
 
     /// The part of a master's reply that is about its own slots. Whole replies of 100 masters would take 40 MB.
     ///
@@ -55,7 +55,7 @@ final class LoadHistory {
     /// @param reports by node id
     /// @param isQuiet false while slots are moving, because receiving keys uses processor time that is not caused
     ///     by clients
-    SlotLoads add(Map<String, Report> reports, boolean isQuiet) {
+    SlotLoads addReports(Map<String, Report> reports, boolean isQuiet) {
         var loads = new SlotLoads();
         reports.forEach((master, report) -> {
             var former = lastReports.getOrDefault(master, Report.NONE);
@@ -63,7 +63,7 @@ final class LoadHistory {
             var before = former.ownLoads();
             long tookUs = now.getMeasuredUs() - before.getMeasuredUs();
             boolean isMeasured = isQuiet
-                    && wasQuiet
+                    && wasFreeOfMigrations
                     && tookUs > 0
                     && now.getProcessorUsCount() > 0
                     && before.getProcessorUsCount() > 0
@@ -74,13 +74,13 @@ final class LoadHistory {
                 int slot = slots[i];
                 if (isMeasured) {
                     double share = Math.max(0, now.getProcessorUs(i) - before.getProcessorUs(i)) / (double) tookUs;
-                    processorShares[slot] += SMOOTHING_FACTOR * (share - processorShares[slot]);
+                    cpuShareBySlot[slot] += SMOOTHING_FACTOR * (share - cpuShareBySlot[slot]);
                 }
-                loads.set(slot, isKnown ? now.getKeys(i) : 0, isKnown ? now.getBytes(i) : 0, processorShares[slot]);
+                loads.set(slot, isKnown ? now.getKeys(i) : 0, isKnown ? now.getBytes(i) : 0, cpuShareBySlot[slot]);
             }
         });
         lastReports = Map.copyOf(reports);
-        wasQuiet = isQuiet;
+        wasFreeOfMigrations = isQuiet;
         return loads;
     }
 }

@@ -32,9 +32,9 @@ final class RebalancePolicy {
 
     /// Slots are moved in steps of a few seconds, so that the load can be checked again in between, and a
     /// failure does not last long.
-    static final int BATCH_SLOTS = 1000;
+    static final int BATCH_SLOTS_MAX = 1000;
 
-    static final long BATCH_BYTES = 100 << 20;
+    static final long BATCH_BYTES_MAX = 100 << 20;
 
     private static final long SLOT_COOLDOWN_NS = TimeUnit.HOURS.toNanos(1);
 
@@ -47,8 +47,8 @@ final class RebalancePolicy {
     /// Ids of the shards that had no slots at the last check.
     private Set<String> emptyShardIds = Set.of();
 
-    private int checkCount;
-    private boolean isMoving;
+    private int unbalancedCheckCount;
+    private boolean isRebalancing;
 
     /// All moves that are worthwhile. Called periodically.
     ///
@@ -65,13 +65,15 @@ final class RebalancePolicy {
                 .collect(Collectors.toSet());
         var plan = SlotPlan.rebalance(candidates, weights, coolingDown);
         double gain = relativeGain(plan, candidates, weights);
-        if (gain < (isMoving ? CONTINUE_GAIN_MIN : START_GAIN_MIN)) {
+        if (gain < (isRebalancing ? CONTINUE_GAIN_MIN : START_GAIN_MIN)) {
             reset();
             return new SlotPlan(List.of());
         }
-        checkCount++;
+        unbalancedCheckCount++;
         boolean hasNewShard = candidates.stream().anyMatch(shard -> shard.getSlotsCount() == 0);
-        return isMoving || hasNewShard || checkCount >= CHECKS_BEFORE_START ? plan : new SlotPlan(List.of());
+        return isRebalancing || hasNewShard || unbalancedCheckCount >= CHECKS_BEFORE_START
+                ? plan
+                : new SlotPlan(List.of());
     }
 
     /// Whether a shard has slots or may get some. A shard that has lost all its slots gets none, because it will be
@@ -105,7 +107,7 @@ final class RebalancePolicy {
     ///
     /// @param bytes size of each slot
     /// @param roomBytes how much each master can receive, by node id; no entry if there is no limit
-    static SlotPlan stepsThatFit(SlotPlan plan, long[] bytes, Map<String, Long> roomBytes) {
+    static SlotPlan stepsThatFitInMemory(SlotPlan plan, long[] bytes, Map<String, Long> roomBytes) {
         var leftBytes = new HashMap<>(roomBytes);
         var steps = new ArrayList<Step>();
         for (var step : plan.steps()) {
@@ -121,15 +123,15 @@ final class RebalancePolicy {
     /// Begins to move the first slots of a plan, from one shard to another.
     ///
     /// @param bytes size of each slot
-    List<Step> begin(SlotPlan plan, long[] bytes, long nowNs) {
-        isMoving = true;
+    List<Step> startNextBatch(SlotPlan plan, long[] bytes, long nowNs) {
+        isRebalancing = true;
         var first = plan.steps().getFirst();
         var steps = new ArrayList<Step>();
-        long bytesLeft = BATCH_BYTES;
+        long bytesLeft = BATCH_BYTES_MAX;
         for (var step : plan.steps()) {
             boolean isSame =
                     step.source().equals(first.source()) && step.target().equals(first.target());
-            if (isSame && bytesLeft > 0 && steps.size() < BATCH_SLOTS) {
+            if (isSame && bytesLeft > 0 && steps.size() < BATCH_SLOTS_MAX) {
                 steps.add(step);
                 bytesLeft -= bytes[step.slot()];
                 movedAtNsBySlot.put(step.slot(), nowNs);
@@ -140,7 +142,7 @@ final class RebalancePolicy {
 
     /// Called when no moves are worthwhile any more, or when they are switched off.
     void reset() {
-        checkCount = 0;
-        isMoving = false;
+        unbalancedCheckCount = 0;
+        isRebalancing = false;
     }
 }

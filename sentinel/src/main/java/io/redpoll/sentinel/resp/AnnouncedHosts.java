@@ -27,10 +27,10 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
     private static final Pattern HOST_PATTERN = Pattern.compile("(?<![^ ])[^ :]+(?=[ :]\\d+(?: |$))");
 
     private final LocalSettings settings;
-    private final Map<String, String> addresses = new ConcurrentHashMap<>();
+    private final Map<String, String> ipAddressByHostName = new ConcurrentHashMap<>();
 
     /// The thread that resolves each name.
-    private final Map<String, Thread> resolvers = new ConcurrentHashMap<>();
+    private final Map<String, Thread> resolverThreadByName = new ConcurrentHashMap<>();
 
     private ControlState state = ControlState.empty();
     private boolean isClosed;
@@ -39,13 +39,13 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
         this.settings = settings;
     }
 
-    String of(String host) {
-        return settings.announcesAddresses() ? addresses.getOrDefault(host, host) : host;
+    String hostForClients(String host) {
+        return settings.announcesIpAddresses() ? ipAddressByHostName.getOrDefault(host, host) : host;
     }
 
     /// Replaces the hosts in the message of an event.
     String replaceHostsIn(String message) {
-        return HOST_PATTERN.matcher(message).replaceAll(host -> Matcher.quoteReplacement(of(host.group())));
+        return HOST_PATTERN.matcher(message).replaceAll(host -> Matcher.quoteReplacement(hostForClients(host.group())));
     }
 
     @Override
@@ -61,16 +61,17 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
     /// Starts and stops resolving names, after the state or the settings have changed. The threads stay while
     /// the setting is off, because clients could switch it faster than they end.
     synchronized void updateResolvers() {
-        var names =
-                isClosed || (resolvers.isEmpty() && !settings.announcesAddresses()) ? Set.<String>of() : hostNames();
-        for (var name : Set.copyOf(resolvers.keySet())) {
-            var resolver = names.contains(name) ? null : resolvers.remove(name);
+        var names = isClosed || (resolverThreadByName.isEmpty() && !settings.announcesIpAddresses())
+                ? Set.<String>of()
+                : hostNames();
+        for (var name : Set.copyOf(resolverThreadByName.keySet())) {
+            var resolver = names.contains(name) ? null : resolverThreadByName.remove(name);
             if (resolver != null) {
                 resolver.interrupt();
             }
         }
-        addresses.keySet().retainAll(names);
-        names.forEach(name -> resolvers.computeIfAbsent(
+        ipAddressByHostName.keySet().retainAll(names);
+        names.forEach(name -> resolverThreadByName.computeIfAbsent(
                 name, added -> Thread.ofVirtual().name("resolve " + name).start(() -> resolvePeriodically(name))));
     }
 
@@ -85,7 +86,7 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
     private void resolvePeriodically(String name) {
         try {
             while (true) {
-                if (settings.announcesAddresses()) {
+                if (settings.announcesIpAddresses()) {
                     lookUp(name);
                 }
                 Thread.sleep(REFRESH_INTERVAL);
@@ -97,7 +98,7 @@ final class AnnouncedHosts implements StateListener, AutoCloseable {
 
     private void lookUp(String name) {
         try {
-            addresses.put(
+            ipAddressByHostName.put(
                     name,
                     NetUtil.toAddressString(
                             HostLookups.FOR_KNOWN_HOSTS.resolve(name).getFirst()));

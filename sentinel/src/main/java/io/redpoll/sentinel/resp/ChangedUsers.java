@@ -12,12 +12,12 @@ import java.util.Map;
 /// Other users are not written. A line for the default user would override `requirepass` from then on.
 final class ChangedUsers {
     private final Users users;
-    private final SentinelRewrite file;
+    private final SentinelRewrite configRewrite;
     private Map<String, List<String>> lastRulesByUser;
 
-    ChangedUsers(Users users, SentinelRewrite file) {
+    ChangedUsers(Users users, SentinelRewrite configRewrite) {
         this.users = users;
-        this.file = file;
+        this.configRewrite = configRewrite;
         this.lastRulesByUser = rulesByUser();
     }
 
@@ -28,7 +28,7 @@ final class ChangedUsers {
         for (var name : names) {
             var rules = now.getOrDefault(name, List.of());
             if (!rules.equals(lastRulesByUser.get(name))) {
-                file.setLine(List.of("user", name), rules);
+                configRewrite.setLine(List.of("user", name), rules);
             }
         }
         lastRulesByUser = now;

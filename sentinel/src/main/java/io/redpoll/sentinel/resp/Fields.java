@@ -20,8 +20,8 @@ final class Fields {
     /// Replaces the hosts in the description of a node or sentinel with what clients get.
     Fields withAnnouncedHosts(AnnouncedHosts hosts) {
         values.computeIfPresent("name", (field, name) -> hosts.replaceHostsIn(name));
-        values.computeIfPresent("ip", (field, host) -> hosts.of(host));
-        values.computeIfPresent("master-host", (field, host) -> hosts.of(host));
+        values.computeIfPresent("ip", (field, host) -> hosts.hostForClients(host));
+        values.computeIfPresent("master-host", (field, host) -> hosts.hostForClients(host));
         return this;
     }
 

@@ -76,7 +76,7 @@ final class InstanceDescriptions {
             lines.append("\r\nslave_priority:").append(ReplicaPriority.of(status));
         }
         reply.array(2);
-        reply.integer(plane.health().silence(node).silentMs());
+        reply.integer(plane.health().silenceOf(node).silentMs());
         reply.bulk(lines.append("\r\n").toString());
     }
 
@@ -86,10 +86,10 @@ final class InstanceDescriptions {
     }
 
     private Fields describeNode(Shard shard, NodeEntry node, String name, String role) {
-        var silence = plane.health().silence(node);
-        var verdict = plane.health().of(node, shard);
+        var silence = plane.health().silenceOf(node);
+        var verdict = plane.health().verdictFor(node, shard);
         var flags = new StringBuilder();
-        if (verdict.isDown()) {
+        if (verdict.isSubjectivelyDown()) {
             flags.append("s_down,");
         }
         boolean isMaster = role.equals("master");
@@ -97,7 +97,7 @@ final class InstanceDescriptions {
             flags.append("o_down,");
         }
         flags.append(role);
-        if (verdict.isDown()) {
+        if (verdict.isSubjectivelyDown()) {
             flags.append(",disconnected");
         }
         var fields = new Fields()
@@ -106,8 +106,8 @@ final class InstanceDescriptions {
                 .with("port", node.getPort())
                 .with("runid", node.getId())
                 .with("flags", flags.toString());
-        addLinkFields(fields, silence.silentMs(), verdict.isDown() ? silence.silentMs() : 0);
-        if (verdict.isDown()) {
+        addLinkFields(fields, silence.silentMs(), verdict.isSubjectivelyDown() ? silence.silentMs() : 0);
+        if (verdict.isSubjectivelyDown()) {
             fields.with("s-down-time", silence.downMs());
         }
         if (verdict.isObjectivelyDown() && isMaster) {
@@ -127,9 +127,9 @@ final class InstanceDescriptions {
                 .with("last-ping-reply", lastReplyMs);
     }
 
-    Fields sentinel(Shard shard, SentinelEntry sentinel) {
+    Fields describeSentinel(Shard shard, SentinelEntry sentinel) {
         long silentMs = plane.health().sentinelSilenceMs(sentinel.getId());
-        boolean down = isSilent(shard, silentMs);
+        boolean down = isSentinelDown(shard, silentMs);
         var fields = new Fields()
                 .with("name", sentinel.getId())
                 .with("ip", sentinel.getHost())
@@ -148,8 +148,8 @@ final class InstanceDescriptions {
 
     /// Whether the sentinels could replace a master.
     ///
-    /// @param text the reply of CKQUORUM
-    record Quorum(boolean isReached, String text) {}
+    /// @param description the reply of CKQUORUM
+    record Quorum(boolean isReached, String description) {}
 
     /// Does not block, and so ignores replicas that refuse this sentinel.
     Quorum checkQuorum(Shard shard) {
@@ -166,7 +166,7 @@ final class InstanceDescriptions {
         }
         if (usable < plane.group().memberAddresses().size() / 2 + 1
                 || plane.group().leaderAddress().isEmpty()
-                || plane.discovery().isOutnumbered()) {
+                || plane.discovery().hasEqualOrLargerRivalGroup()) {
             problems.add("Not enough available Sentinels to reach the majority and authorize a failover");
         }
         var otherSentinel = plane.discovery().lastWarning();
@@ -184,15 +184,15 @@ final class InstanceDescriptions {
     /// Number of sentinels that answer, including this one.
     int usableSentinelCount(Shard shard) {
         return (int) plane.group().state().sentinels().stream()
-                .filter(sentinel -> sentinel.getId().equals(plane.id())
-                        || !isSilent(shard, plane.health().sentinelSilenceMs(sentinel.getId())))
+                .filter(sentinel -> sentinel.getId().equals(plane.sentinelId())
+                        || !isSentinelDown(shard, plane.health().sentinelSilenceMs(sentinel.getId())))
                 .count();
     }
 
     /// Whether another sentinel counts as down after being silent for `silentMs`. The limit is
     /// `down-after-milliseconds`, but at least three times the usual interval at which sentinels contact each
     /// other.
-    private static boolean isSilent(Shard shard, long silentMs) {
+    private static boolean isSentinelDown(Shard shard, long silentMs) {
         return silentMs > Math.max(shard.directives().downAfterMs(), 3 * Health.SENTINEL_PING_PERIOD_MS);
     }
 }

@@ -55,7 +55,7 @@ final class LocalCommands implements Family {
     /// GET replies with a map of the settings whose names match a pattern. SET replies with OK.
     void config(Call call) {
         if (call.at(2).is("GET")) {
-            get(call);
+            configGet(call);
         } else if (call.at(2).is("SET") && call.count() > 4) {
             configSet(call);
         } else {
@@ -64,7 +64,7 @@ final class LocalCommands implements Family {
         }
     }
 
-    private void get(Call call) {
+    private void configGet(Call call) {
         var parameters = settings.parameters();
         var found = new Fields();
         for (int i = 3; i < call.count(); i++) {
@@ -79,7 +79,7 @@ final class LocalCommands implements Family {
 
     private void configSet(Call call) {
         call.markSecretFrom(4);
-        var changes = changes(call);
+        var changes = parseChanges(call);
         DeferredWork.runAndReply(call, () -> {
             applyChanges(changes);
             return RespWriter::ok;
@@ -102,14 +102,14 @@ final class LocalCommands implements Family {
             }
         });
         try {
-            configuration.file().write();
+            configuration.configRewrite().writeFile();
         } catch (IOException e) {
             events.logNotice(
                     "The settings of SENTINEL CONFIG SET are lost at the next start: cannot write " + ErrorText.of(e));
         }
     }
 
-    private Map<String, String> changes(Call call) {
+    private Map<String, String> parseChanges(Call call) {
         var known = settings.parameters();
         var changes = new LinkedHashMap<String, String>();
         for (int i = 3; i < call.count(); i += 2) {
@@ -136,7 +136,7 @@ final class LocalCommands implements Family {
     void flushconfig(Call call) {
         DeferredWork.runAndReply(call, () -> {
             try {
-                configuration.file().write();
+                configuration.configRewrite().writeFile();
             } catch (IOException e) {
                 throw CommandException.error("Failed to save config file: " + ErrorText.of(e));
             }
@@ -151,7 +151,7 @@ final class LocalCommands implements Family {
 
     /// Replies with an array of maps.
     void pendingScripts(Call call) {
-        var pending = scripts.pending();
+        var pending = scripts.pendingScripts();
         var reply = call.reply();
         reply.array(pending.size());
         for (var script : pending) {

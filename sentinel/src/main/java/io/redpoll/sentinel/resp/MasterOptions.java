@@ -57,7 +57,7 @@ record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String,
     /// Applies the options that belong to this sentinel.
     void applyLocalOptions(String master, LocalSettings local) {
         try {
-            local.setForMaster(master, scripts, renamedCommands);
+            local.setScriptsAndRenames(master, scripts, renamedCommands);
         } catch (ConfigException refused) {
             throw CommandException.error(refused.reason());
         }
@@ -65,7 +65,7 @@ record MasterOptions(Settings settings, Map<Script, String> scripts, Map<String,
 
     private static String checkedScriptPath(Script kind, String path, LocalSettings local) {
         try {
-            local.checkScript(kind, path);
+            local.requireScriptMayBeSet(kind, path);
             return path;
         } catch (ConfigException refused) {
             throw CommandException.error(refused.reason());

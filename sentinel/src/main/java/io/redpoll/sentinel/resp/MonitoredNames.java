@@ -36,11 +36,11 @@ final class MonitoredNames {
     void monitor(Monitor master, int quorum) throws IOException {
         var name = master.getName();
         var entry = ControlEntry.newBuilder().setMonitor(master);
-        var outcome = group.propose(entry);
+        var outcome = group.commitAndAwaitApplied(entry);
         if (outcome.getReason().equals(DUPLICATE_NAME_ERROR) && !locallyAddedNames.contains(name)) {
             if (!isMonitored(master)) {
-                group.propose(unmonitorEntry(name));
-                requireAccepted(group.propose(entry));
+                group.commitAndAwaitApplied(unmonitorEntry(name));
+                requireAccepted(group.commitAndAwaitApplied(entry));
             }
         } else {
             requireAccepted(outcome);
@@ -51,7 +51,7 @@ final class MonitoredNames {
         }
         locallyAddedNames.add(name);
         var settings = Settings.newBuilder().setQuorum(quorum);
-        requireAccepted(group.propose(ControlEntry.newBuilder()
+        requireAccepted(group.commitAndAwaitApplied(ControlEntry.newBuilder()
                 .setConfigure(Configure.newBuilder().setName(name).setSettings(settings))));
     }
 
@@ -66,7 +66,7 @@ final class MonitoredNames {
     }
 
     void remove(String name) throws IOException {
-        var outcome = group.propose(unmonitorEntry(name));
+        var outcome = group.commitAndAwaitApplied(unmonitorEntry(name));
         if (!locallyAddedNames.remove(name)) {
             requireAccepted(outcome);
         }

@@ -12,15 +12,15 @@ import java.util.function.BooleanSupplier;
 /// can make it send a password to a server of their choice.
 final class OpenAccessWarning implements StateListener {
     private final SentinelConfig config;
-    private final BooleanSupplier allowsAnonymousRemote;
+    private final BooleanSupplier allowsAnonymousRemoteClients;
     private final Events events;
     private final AtomicBoolean hasWarned = new AtomicBoolean();
 
-    /// @param allowsAnonymousRemote whether clients on other machines are served without a password, if they can
-    ///     connect
-    OpenAccessWarning(SentinelConfig config, BooleanSupplier allowsAnonymousRemote, Events events) {
+    /// @param allowsAnonymousRemoteClients whether clients on other machines are served without a password, if
+    ///     they can connect
+    OpenAccessWarning(SentinelConfig config, BooleanSupplier allowsAnonymousRemoteClients, Events events) {
         this.config = config;
-        this.allowsAnonymousRemote = allowsAnonymousRemote;
+        this.allowsAnonymousRemoteClients = allowsAnonymousRemoteClients;
         this.events = events;
     }
 
@@ -32,7 +32,10 @@ final class OpenAccessWarning implements StateListener {
                 || state.map().getShardsCount() > 0
                 || state.snapshot().getSettingsList().stream()
                         .anyMatch(named -> !named.getCurrent().getAuthPass().isEmpty());
-        if (hasSecrets && allowsAnonymousRemote.getAsBoolean() && !listensOnlyLocally() && !hasWarned.getAndSet(true)) {
+        if (hasSecrets
+                && allowsAnonymousRemoteClients.getAsBoolean()
+                && !listensOnlyLocally()
+                && !hasWarned.getAndSet(true)) {
             events.logWarning(
                     "WARNING: this sentinel has no password, other machines can reach it, and it holds passwords of"
                             + " nodes or the map of a cluster. Anyone who connects can take control of the nodes. Set"

@@ -17,16 +17,16 @@ final class ReportedRoles {
 
     /// The shard as it is, or with the replica that has replaced its master.
     Shard withActualMaster(Shard shard) {
-        return Diagnosis.promotedReplica(shard, node -> plane.health().of(node, shard))
+        return Diagnosis.promotedReplica(shard, node -> plane.health().verdictFor(node, shard))
                 .filter(successor -> isConfirmedSuccessor(successor, shard))
                 .map(successor -> withMaster(successor, shard))
                 .orElse(shard);
     }
 
     private boolean isConfirmedSuccessor(NodeEntry successor, Shard shard) {
-        var former = plane.health().of(shard.master(), shard);
+        var former = plane.health().verdictFor(shard.master(), shard);
         var seen = former.observation();
-        if (former.isDown() || seen == null) {
+        if (former.isSubjectivelyDown() || seen == null) {
             return plane.group().leaderAddress().isEmpty(); // a Raft leader may still elect another replica
         }
         return seen.status().getMasterId().equals(successor.getId());

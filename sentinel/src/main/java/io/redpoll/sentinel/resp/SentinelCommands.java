@@ -45,7 +45,7 @@ public final class SentinelCommands implements Family {
     /// A reset takes one entry for each master, so that many resets at once could keep the group busy for an hour.
     private static final int RESET_SECONDS_MAX = 30;
 
-    private static final Consumer<RespWriter> OK = RespWriter::ok;
+    private static final Consumer<RespWriter> OK_REPLY = RespWriter::ok;
 
     private final ControlPlane plane;
     private final InstanceDescriptions descriptions;
@@ -106,7 +106,7 @@ public final class SentinelCommands implements Family {
     /// Replies with a map.
     void master(Call call) {
         descriptions
-                .describeMaster(reportedRoles.withActualMaster(shard(call)))
+                .describeMaster(reportedRoles.withActualMaster(requireShard(call)))
                 .withAnnouncedHosts(hosts)
                 .writeTo(call.reply());
     }
@@ -123,7 +123,7 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of maps.
     void replicas(Call call) {
-        var replicas = descriptions.describeReplicas(reportedRoles.withActualMaster(shard(call)));
+        var replicas = descriptions.describeReplicas(reportedRoles.withActualMaster(requireShard(call)));
         call.reply().array(replicas.size());
         replicas.forEach(fields -> fields.withAnnouncedHosts(hosts).writeTo(call.reply()));
     }
@@ -140,13 +140,15 @@ public final class SentinelCommands implements Family {
 
     /// Replies with an array of maps. All sentinels of a group monitor all masters.
     void sentinels(Call call) {
-        var shard = shard(call);
+        var shard = requireShard(call);
         var others = state().sentinels().stream()
-                .filter(other -> !other.getId().equals(plane.id()))
+                .filter(other -> !other.getId().equals(plane.sentinelId()))
                 .toList();
         call.reply().array(others.size());
-        others.forEach(other ->
-                descriptions.sentinel(shard, other).withAnnouncedHosts(hosts).writeTo(call.reply()));
+        others.forEach(other -> descriptions
+                .describeSentinel(shard, other)
+                .withAnnouncedHosts(hosts)
+                .writeTo(call.reply()));
     }
 
     final Command getMasterAddrByName = runs("sentinel|get-master-addr-by-name master-name", ADMIN)
@@ -163,7 +165,7 @@ public final class SentinelCommands implements Family {
         }
         var node = reportedRoles.withActualMaster(shard.get()).master();
         call.reply().array(2);
-        call.reply().bulk(hosts.of(node.getHost()));
+        call.reply().bulk(hosts.hostForClients(node.getHost()));
         call.reply().bulk(Integer.toString(node.getPort()));
     }
 
@@ -186,7 +188,8 @@ public final class SentinelCommands implements Family {
         boolean down = state().shards().stream()
                 .filter(shard ->
                         shard.master().getHost().equals(host) && shard.master().getPort() == port)
-                .anyMatch(shard -> plane.health().of(shard.master(), shard).isDown());
+                .anyMatch(shard ->
+                        plane.health().verdictFor(shard.master(), shard).isSubjectivelyDown());
         call.reply().array(3);
         call.reply().integer(down ? 1 : 0);
         call.reply().bulk("*");
@@ -228,13 +231,13 @@ public final class SentinelCommands implements Family {
 
     /// Replies with the number of usable sentinels, or with an error that says why a failover would not work.
     void ckquorum(Call call) {
-        var shard = shard(call);
+        var shard = requireShard(call);
         DeferredWork.runAndReply(call, () -> {
             var quorum = descriptions.checkQuorum(shard, plane.supervisors().failoverRefusal(shard));
             if (!quorum.isReached()) {
-                throw new CommandException(quorum.text());
+                throw new CommandException(quorum.description());
             }
-            return reply -> reply.simple(quorum.text());
+            return reply -> reply.simple(quorum.description());
         });
     }
 
@@ -249,18 +252,18 @@ public final class SentinelCommands implements Family {
         if (call.count() > 4 || (call.count() == 4 && !call.at(3).is("COORDINATED"))) {
             throw CommandException.error("Unknown failover option specified");
         }
-        var shard = shard(call);
+        var shard = requireShard(call);
         var request = HandOverRequest.newBuilder()
                 .setNodeId(shard.master().getId())
                 .setGoal(HandOverGoal.TO_GO)
-                .setForce(plane.health().of(shard.master(), shard).isDown())
+                .setForce(plane.health().verdictFor(shard.master(), shard).isSubjectivelyDown())
                 .build();
         DeferredWork.runAndReply(call, () -> {
             var reply = plane.controlService().handOver(request);
             if (!reply.getDone()) {
                 throw new CommandException(withErrorCode(reply.getReason()));
             }
-            return OK;
+            return OK_REPLY;
         });
     }
 
@@ -292,7 +295,7 @@ public final class SentinelCommands implements Family {
                 .build();
         DeferredWork.runAndReply(call, () -> {
             monitoredNames.monitor(entry, (int) quorum);
-            return OK;
+            return OK_REPLY;
         });
     }
 
@@ -306,7 +309,7 @@ public final class SentinelCommands implements Family {
         var name = call.at(2).toString();
         DeferredWork.runAndReply(call, () -> {
             monitoredNames.remove(name);
-            return OK;
+            return OK_REPLY;
         });
     }
 
@@ -322,15 +325,16 @@ public final class SentinelCommands implements Family {
         var options = MasterOptions.parse(call, localSettings);
         var settings = options.settings();
         DeferredWork.runAndReply(call, () -> {
-            if (!name.equals(ControlState.EVERY_SHARD) && state().shard(name).isEmpty()) {
+            if (!name.equals(ControlState.ALL_SHARDS_NAME)
+                    && state().shard(name).isEmpty()) {
                 plane.group().catchUpForClient(); // SENTINEL MONITOR may have gone to another sentinel a moment ago
-                shard(name);
+                requireShard(name);
             }
             options.applyLocalOptions(
                     name, localSettings); // first, because the entry makes the sentinel rewrite its file
             propose(ControlEntry.newBuilder()
                     .setConfigure(Configure.newBuilder().setName(name).setSettings(settings)));
-            return OK;
+            return OK_REPLY;
         });
     }
 
@@ -351,8 +355,8 @@ public final class SentinelCommands implements Family {
                         Glob.matchAndCountBytes(call.at(2), call.scratch(shard.name()), false, BACKTRACK_BYTES_MAX) > 0)
                 .toList();
         for (var shard : shards) {
-            if (shard.strictReplicas() > 0
-                    && plane.health().of(shard.master(), shard).isDown()) {
+            if (shard.strictReplicaCount() > 0
+                    && plane.health().verdictFor(shard.master(), shard).isSubjectivelyDown()) {
                 throw CommandException.error("replication-mode strict: master " + shard.name()
                         + " is down, and without its replicas acknowledged writes could be lost;"
                         + " SENTINEL FAILOVER accepts that");
@@ -380,8 +384,8 @@ public final class SentinelCommands implements Family {
     private void forgetReplicas(Shard shard) throws IOException {
         propose(ControlEntry.newBuilder().setUnlearn(Unlearn.newBuilder().setShard(shard.name())));
         var voters = shard.voterIds().subList(1, shard.voterIds().size()); // without the master
-        if (shard.strictReplicas() > 0 && !voters.isEmpty()) {
-            var refusal = plane.supervisors().voterAgreements().awaitRemoval(shard.entry(), voters);
+        if (shard.strictReplicaCount() > 0 && !voters.isEmpty()) {
+            var refusal = plane.supervisors().voterAgreements().awaitVoterRemoval(shard.entry(), voters);
             if (refusal.isPresent()) {
                 throw CommandException.error(refusal.get());
             }
@@ -395,7 +399,7 @@ public final class SentinelCommands implements Family {
 
     /// Replies with 40 hexadecimal digits.
     void myid(Call call) {
-        call.reply().bulk(plane.id());
+        call.reply().bulk(plane.sentinelId());
     }
 
     final Command peers = runs("sentinel|peers", ADMIN)
@@ -424,16 +428,16 @@ public final class SentinelCommands implements Family {
         return plane.group().state();
     }
 
-    private Shard shard(Call call) {
-        return shard(call.at(2).toString());
+    private Shard requireShard(Call call) {
+        return requireShard(call.at(2).toString());
     }
 
-    private Shard shard(String name) {
+    private Shard requireShard(String name) {
         return state().shard(name).orElseThrow(() -> CommandException.error("No such master with that name"));
     }
 
     private void propose(ControlEntry.Builder entry) throws IOException {
-        var outcome = plane.group().propose(entry);
+        var outcome = plane.group().commitAndAwaitApplied(entry);
         if (!outcome.getAccepted()) {
             throw CommandException.error(outcome.getReason());
         }

@@ -30,8 +30,8 @@ public final class SentinelMetrics implements MultiCollector {
                 "The version of the cluster map that this sentinel has.",
                 state.map().getVersion());
         var help = "Planned failovers by this sentinel: before a master was stopped, or on request.";
-        scrape.add("redpoll_handovers_total", help, counts.handOvers(), "result", "done");
-        scrape.add("redpoll_handovers_total", help, counts.failedHandOvers(), "result", "failed");
+        scrape.add("redpoll_handovers_total", help, counts.handOverCount(), "result", "done");
+        scrape.add("redpoll_handovers_total", help, counts.failedHandOverCount(), "result", "failed");
         scrape.add(
                 "redis_sentinel_masters",
                 "Masters that are watched.",
@@ -56,23 +56,25 @@ public final class SentinelMetrics implements MultiCollector {
                 "redpoll_shard_has_master",
                 "Whether the master of a shard answers this sentinel, and leads.",
                 Diagnosis.hasActiveMaster(
-                        shard, plane.health().of(master, shard), plane.health().lastObservation(master)),
+                        shard,
+                        plane.health().verdictFor(master, shard),
+                        plane.health().lastObservation(master)),
                 labels);
         scrape.add(
                 "redpoll_failovers_total",
                 "Failovers by this sentinel after a master had failed.",
-                plane.supervisors().failoverCounts().failovers(shard.name()),
+                plane.supervisors().failoverCounts().failoverCount(shard.name()),
                 labels);
         scrape.add(
                 "redpoll_last_failover_timestamp_seconds",
                 "Time of the last such failover, in seconds since 1970; 0 if there was none since the start.",
-                plane.supervisors().failoverCounts().lastFailoverMs(shard.name()) / 1_000,
+                plane.supervisors().failoverCounts().lastFailoverAtMs(shard.name()) / 1_000,
                 labels);
     }
 
     private void addMasterMetrics(Scrape scrape, Shard shard, int sentinelCount) {
-        var verdict = plane.health().of(shard.master(), shard);
-        var status = verdict.isObjectivelyDown() ? "odown" : verdict.isDown() ? "sdown" : "ok";
+        var verdict = plane.health().verdictFor(shard.master(), shard);
+        var status = verdict.isObjectivelyDown() ? "odown" : verdict.isSubjectivelyDown() ? "sdown" : "ok";
         var address = shard.master().getHost() + ":" + shard.master().getPort();
         scrape.add(
                 "redis_sentinel_master_status",
@@ -92,11 +94,11 @@ public final class SentinelMetrics implements MultiCollector {
                 "master_name",
                 shard.name(),
                 "message",
-                quorum.text());
+                quorum.description());
         var labels = new String[] {"master_name", shard.name(), "master_address", address};
         var directives = shard.directives();
         long usable = shard.replicas().stream()
-                .filter(replica -> !plane.health().of(replica, shard).isDown())
+                .filter(replica -> !plane.health().verdictFor(replica, shard).isSubjectivelyDown())
                 .count();
         scrape.add("redis_sentinel_master_slaves", "Replicas.", shard.replicas().size(), labels);
         scrape.add("redis_sentinel_master_ok_slaves", "Replicas that answer.", usable, labels);
@@ -110,7 +112,7 @@ public final class SentinelMetrics implements MultiCollector {
         scrape.add(
                 "redis_sentinel_master_last_ok_ping_reply_seconds",
                 "Seconds since the master last answered.",
-                plane.health().silence(shard.master()).silentMs() / 1e3,
+                plane.health().silenceOf(shard.master()).silentMs() / 1e3,
                 labels);
         scrape.add("redis_sentinel_master_setting_ckquorum", "quorum", directives.quorum(), labels);
         scrape.add(

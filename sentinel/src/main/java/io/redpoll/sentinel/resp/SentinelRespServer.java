@@ -123,7 +123,7 @@ public final class SentinelRespServer implements AutoCloseable {
                         clock,
                         HELLO_INFO,
                         config::mainPort,
-                        this::listeners,
+                        this::listenerInfoLines,
                         config.process().supervisionMode(),
                         directives.file()),
                 new ClientsSection(sessions, limits, null, null),
@@ -181,7 +181,7 @@ public final class SentinelRespServer implements AutoCloseable {
         users.setChangeListener(peerServer::endCallsWithRevokedRights);
         accounts.load(commands);
         if (AclConfig.of(directives).aclFile().isEmpty()) {
-            var changed = new ChangedUsers(users, config.file());
+            var changed = new ChangedUsers(users, config.configRewrite());
             users.setChangeListener(() -> {
                 peerServer.endCallsWithRevokedRights();
                 changed.recordChanges();
@@ -194,17 +194,17 @@ public final class SentinelRespServer implements AutoCloseable {
         return commandTable;
     }
 
-    private List<String> listeners() {
+    private List<String> listenerInfoLines() {
         return server.listenerInfoLines();
     }
 
     private void publish(String event, String message) {
         try (var arena = Arena.ofConfined()) {
-            pubSubChannels.publish(slice(arena, event), slice(arena, message));
+            pubSubChannels.publish(toSlice(arena, event), toSlice(arena, message));
         }
     }
 
-    private static Slice slice(Arena arena, String text) {
+    private static Slice toSlice(Arena arena, String text) {
         var bytes = text.getBytes(StandardCharsets.UTF_8);
         var segment = arena.allocate(Math.max(1, bytes.length));
         Memory.copy(bytes, 0, segment.address(), bytes.length);
@@ -225,7 +225,7 @@ public final class SentinelRespServer implements AutoCloseable {
 
     /// The notification and reconfiguration scripts that run or wait.
     List<ScriptQueue.Pending> pendingScripts() {
-        return scripts.pending();
+        return scripts.pendingScripts();
     }
 
     @Override

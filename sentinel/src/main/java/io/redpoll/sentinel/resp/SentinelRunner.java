@@ -43,9 +43,9 @@ final class SentinelRunner implements Runner, DispatchControl {
     private static final int REQUEST_BYTES_MAX = 256 << 10;
 
     /// About 10 ms. A sentinel has no worker threads, so it refuses slower commands.
-    private static final long STEPS_ON_LOOP_MAX = 100_000;
+    private static final long WORK_STEPS_PER_COMMAND_MAX = 100_000;
 
-    private final CommandFinder finder;
+    private final CommandFinder commandFinder;
 
     /// The state of a node without data and without restrictions, so that commands are admitted as in a node.
     private final ServingState state = new ServingState(false, "");
@@ -57,7 +57,7 @@ final class SentinelRunner implements Runner, DispatchControl {
     private long nowMs;
 
     SentinelRunner(CommandTable table, Clock clock, AuditLog audit) {
-        this.finder = new CommandFinder(table, false);
+        this.commandFinder = new CommandFinder(table, false);
         this.clock = clock;
         this.audit = audit;
     }
@@ -69,11 +69,11 @@ final class SentinelRunner implements Runner, DispatchControl {
         long lastNs = beganNs;
         int done = 0;
         while (done < requests.count() && !session.isWaiting() && !session.isClosing()) {
-            var command = finder.find(requests, done);
+            var command = commandFinder.find(requests, done);
             if (turnLimit.deferIfOverLimit(session, command)) {
                 break;
             }
-            run(session, command, requests, done);
+            runCommand(session, command, requests, done);
             done++;
             long endedNs = System.nanoTime();
             turnLimit.recordElapsedTime(session, command, endedNs - lastNs);
@@ -85,11 +85,11 @@ final class SentinelRunner implements Runner, DispatchControl {
         return done;
     }
 
-    private void run(Session session, Command command, Requests requests, int request) {
+    private void runCommand(Session session, Command command, Requests requests, int request) {
         var reply = session.reply();
         int replyStart = reply.size();
         session.info().countCommand(command.name);
-        var next = begin(session, command, requests, request);
+        var next = prepareCall(session, command, requests, request);
         if (command == Command.UNKNOWN && HttpRequestGuard.closeIfHttp(next.at(0), session)) {
             return;
         }
@@ -101,7 +101,7 @@ final class SentinelRunner implements Runner, DispatchControl {
             requireWithinSizeLimits(next);
             execute(next, replyStart);
             if (audit.isEnabled() && command.has(Flag.ADMIN)) {
-                audit.logCommand(session, withoutSecrets(next));
+                audit.logCommand(session, redactedArguments(next));
             }
         } catch (CommandException error) {
             reply.truncate(replyStart);
@@ -149,14 +149,14 @@ final class SentinelRunner implements Runner, DispatchControl {
         }
     }
 
-    private static List<byte[]> withoutSecrets(Call call) {
+    private static List<byte[]> redactedArguments(Call call) {
         return IntStream.range(0, call.count())
                 .mapToObj(i -> call.isSecret(i) ? "(redacted)" : call.at(i).toString())
                 .map(word -> word.getBytes(StandardCharsets.UTF_8))
                 .toList();
     }
 
-    private Call begin(Session session, Command command, Requests requests, int request) {
+    private Call prepareCall(Session session, Command command, Requests requests, int request) {
         var next = reusableCall;
         if (next == null) {
             next = new Call(this, () -> nowMs, session, command);
@@ -168,7 +168,7 @@ final class SentinelRunner implements Runner, DispatchControl {
 
     @Override
     public long eventLoopWorkMax() {
-        return STEPS_ON_LOOP_MAX;
+        return WORK_STEPS_PER_COMMAND_MAX;
     }
 
     @Override

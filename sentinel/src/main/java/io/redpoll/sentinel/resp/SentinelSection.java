@@ -26,7 +26,7 @@ final class SentinelSection implements InfoSection {
     @Override
     public void write(InfoLines to) {
         var state = plane.group().state();
-        var pending = scripts.pending();
+        var pending = scripts.pendingScripts();
         to.line("sentinel_masters", state.shards().size())
                 .line("sentinel_tilt", 0)
                 .line("sentinel_tilt_since_seconds", -1)
@@ -48,10 +48,10 @@ final class SentinelSection implements InfoSection {
     }
 
     private String masterLine(Shard shard, int sentinelCount) {
-        var verdict = plane.health().of(shard.master(), shard);
-        var status = verdict.isObjectivelyDown() ? "odown" : verdict.isDown() ? "sdown" : "ok";
+        var verdict = plane.health().verdictFor(shard.master(), shard);
+        var status = verdict.isObjectivelyDown() ? "odown" : verdict.isSubjectivelyDown() ? "sdown" : "ok";
         return "name=" + shard.name() + ",status=" + status + ",address="
-                + hosts.of(shard.master().getHost()) + ":"
+                + hosts.hostForClients(shard.master().getHost()) + ":"
                 + shard.master().getPort() + ",slaves=" + shard.replicas().size() + ",sentinels="
                 + Math.max(1, sentinelCount);
     }

@@ -16,19 +16,19 @@ import org.jspecify.annotations.Nullable;
 /// A script that exits with 1, or is ended by a signal, is run again later, with a delay that doubles each time. A
 /// script that takes too long is killed. If the queue is full, the oldest waiting script is dropped.
 public final class ScriptQueue implements AutoCloseable {
-    static final int QUEUED_MAX = 256;
-    static final int RUNNING_MAX = 16;
-    static final int RUNS_MAX = 10;
+    static final int QUEUED_SCRIPTS_MAX = 256;
+    static final int RUNNING_SCRIPTS_MAX = 16;
+    static final int ATTEMPTS_MAX = 10;
 
-    private static final int EXIT_RETRY = 1;
+    private static final int EXIT_CODE_RETRY = 1;
 
     /// The exit code that Redis reports for a script that cannot be started.
-    private static final int EXIT_NOT_STARTED = 2;
+    private static final int EXIT_CODE_NOT_STARTED = 2;
 
     /// Java reports the end by a signal as this number plus that of the signal.
-    private static final int EXIT_SIGNAL_BASE = 128;
+    private static final int EXIT_CODE_SIGNAL_BASE = 128;
 
-    private static final int SIGNAL_MAX = 64;
+    private static final int SIGNAL_NUMBER_MAX = 64;
 
     private final Path directory;
     private final Timing timing;
@@ -86,7 +86,7 @@ public final class ScriptQueue implements AutoCloseable {
     /// @param arguments the path first
     public synchronized void add(List<String> arguments) {
         jobs.add(new Job(List.copyOf(arguments)));
-        if (jobs.size() > QUEUED_MAX) {
+        if (jobs.size() > QUEUED_SCRIPTS_MAX) {
             jobs.stream().filter(job -> !job.isRunning).findFirst().ifPresent(jobs::remove);
         }
         if (!isStartQueued) {
@@ -102,7 +102,7 @@ public final class ScriptQueue implements AutoCloseable {
         startDueJobs();
     }
 
-    public synchronized List<Pending> pending() {
+    public synchronized List<Pending> pendingScripts() {
         long nowNs = System.nanoTime();
         return jobs.stream()
                 .map(job -> new Pending(
@@ -122,7 +122,7 @@ public final class ScriptQueue implements AutoCloseable {
     }
 
     private synchronized @Nullable Job takeDueJob() {
-        if (jobs.stream().filter(job -> job.isRunning).count() >= RUNNING_MAX) {
+        if (jobs.stream().filter(job -> job.isRunning).count() >= RUNNING_SCRIPTS_MAX) {
             return null;
         }
         long nowNs = System.nanoTime();
@@ -150,7 +150,7 @@ public final class ScriptQueue implements AutoCloseable {
                     .start();
         } catch (IOException e) {
             events.logNotice("Cannot run a script: " + e.getMessage());
-            onJobExit(job, EXIT_NOT_STARTED);
+            onJobExit(job, EXIT_CODE_NOT_STARTED);
             return;
         }
         synchronized (this) {
@@ -174,11 +174,11 @@ public final class ScriptQueue implements AutoCloseable {
     }
 
     private void onJobExit(Job job, int exitCode) {
-        int signal = exitCode > EXIT_SIGNAL_BASE && exitCode <= EXIT_SIGNAL_BASE + SIGNAL_MAX
-                ? exitCode - EXIT_SIGNAL_BASE
+        int signal = exitCode > EXIT_CODE_SIGNAL_BASE && exitCode <= EXIT_CODE_SIGNAL_BASE + SIGNAL_NUMBER_MAX
+                ? exitCode - EXIT_CODE_SIGNAL_BASE
                 : 0;
         synchronized (this) {
-            if ((signal != 0 || exitCode == EXIT_RETRY) && job.runCount < RUNS_MAX) {
+            if ((signal != 0 || exitCode == EXIT_CODE_RETRY) && job.runCount < ATTEMPTS_MAX) {
                 long delayNs = timing.firstRetryDelay().toNanos() << (job.runCount - 1);
                 job.isRunning = false;
                 job.pid = 0;

@@ -10,7 +10,7 @@ import java.util.stream.Collectors;
 record AdoptedMap(ClusterMap mapFromNodes) {
     /// Added to the version, so that the new map replaces all former ones, even if a node that did not answer has a
     /// newer one.
-    private static final int VERSIONS_SKIPPED = 1_000;
+    private static final int VERSION_INCREMENT = 1_000;
 
     /// Copies the nodes and shards to a map that has no nodes. Its sentinels stay.
     ///
@@ -27,7 +27,7 @@ record AdoptedMap(ClusterMap mapFromNodes) {
         map.addAllShards(mapFromNodes.getShardsList())
                 .addAllMoves(mapFromNodes.getMovesList())
                 .addAllTransfers(mapFromNodes.getTransfersList())
-                .setVersion(mapFromNodes.getVersion() + VERSIONS_SKIPPED);
+                .setVersion(mapFromNodes.getVersion() + VERSION_INCREMENT);
     }
 
     private void requireConsistent() {

@@ -26,12 +26,12 @@ import java.util.function.BinaryOperator;
 public final class ControlState {
     /// The name under which settings apply to all shards of the cluster. Its crash detection setting is also the
     /// default for monitored masters.
-    public static final String EVERY_SHARD = "*";
+    public static final String ALL_SHARDS_NAME = "*";
 
     /// Of two names for the same nodes, the one that knows more; otherwise the first.
-    private static final BinaryOperator<Shard> MORE_COMPLETE_SHARD =
+    private static final BinaryOperator<Shard> PICK_MORE_COMPLETE_SHARD =
             BinaryOperator.maxBy(Comparator.comparingLong(Shard::epoch)
-                    .thenComparingInt(Shard::strictReplicas)
+                    .thenComparingInt(Shard::strictReplicaCount)
                     .thenComparingInt(shard -> shard.nodes().size()));
 
     private final ControlSnapshot snapshot;
@@ -51,7 +51,7 @@ public final class ControlState {
         shards.forEach(shard -> shardsByName.putIfAbsent(shard.name(), shard));
         shards.forEach(shard -> shard.nodes().forEach(node -> hosts.add(node.getHost())));
         for (var shard : shards.subList(0, snapshot.getMonitoredCount())) {
-            shard.nodes().forEach(node -> monitoredShardsByNodeId.merge(node.getId(), shard, MORE_COMPLETE_SHARD));
+            shard.nodes().forEach(node -> monitoredShardsByNodeId.merge(node.getId(), shard, PICK_MORE_COMPLETE_SHARD));
         }
         monitoredShardsByNodeId.remove("");
         snapshot.getMap().getSentinelsList().forEach(sentinel -> hosts.add(sentinel.getHost()));
@@ -65,7 +65,7 @@ public final class ControlState {
     ///
     /// @throws UnknownChangeException if only a newer version can apply it
     public Applied apply(ControlEntry entry) {
-        requireKnown(entry);
+        requireSupported(entry);
         try {
             var changed = new EntryApplier(snapshot).apply(entry);
             var next = changed.equals(snapshot) ? this : new ControlState(changed);
@@ -86,14 +86,14 @@ public final class ControlState {
     /// Checks that this version can apply an entry.
     ///
     /// @throws UnknownChangeException if only a newer version can
-    public static void requireKnown(ControlEntry entry) {
+    public static void requireSupported(ControlEntry entry) {
         KnownChanges.requireKnownFields(entry);
     }
 
     /// Checks that this version can load a snapshot.
     ///
     /// @throws RuntimeException if only a newer version can, or if the snapshot contradicts itself
-    public static void requireUsable(ControlSnapshot snapshot) {
+    public static void requireLoadable(ControlSnapshot snapshot) {
         KnownChanges.requireKnownFields(snapshot);
         var _ = new ControlState(snapshot);
     }
@@ -136,7 +136,7 @@ public final class ControlState {
     }
 
     /// The entries that add the monitored masters and the settings to another state.
-    public List<ControlEntry> mergeEntries() {
+    public List<ControlEntry> toMergeEntries() {
         return new StateMerge(snapshot).toMergeEntries();
     }
 
@@ -199,14 +199,14 @@ public final class ControlState {
 
     /// Whether neither a shard nor any settings have this name.
     public boolean isUnknownName(String name) {
-        return !name.equals(EVERY_SHARD)
+        return !name.equals(ALL_SHARDS_NAME)
                 && shard(name).isEmpty()
                 && settings(name).equals(Settings.getDefaultInstance());
     }
 
     private static List<Shard> shardsOf(
             ControlSnapshot snapshot, Map<String, NodeEntry> nodes, Map<String, Settings> settings) {
-        var everyShard = settings.getOrDefault(EVERY_SHARD, Settings.getDefaultInstance());
+        var everyShard = settings.getOrDefault(ALL_SHARDS_NAME, Settings.getDefaultInstance());
         int sentinels = snapshot.getMap().getSentinelsCount();
         var shards = new ArrayList<Shard>();
         for (var monitored : snapshot.getMonitoredList()) {
@@ -216,7 +216,7 @@ public final class ControlState {
                         .setCrashDetection(everyShard.getCrashDetection())
                         .build();
             }
-            shards.add(shard(
+            shards.add(buildShard(
                     true,
                     monitored.getShard(),
                     indexById(monitored.getNodesList()),
@@ -232,7 +232,7 @@ public final class ControlState {
                             timeoutMs, _ -> clusterShardDirectives(timeoutMs, everyShard, sentinels))
                     : clusterShardDirectives(
                             timeoutMs, everyShard.toBuilder().mergeFrom(own).build(), sentinels);
-            shards.add(shard(false, entry, nodes, directives));
+            shards.add(buildShard(false, entry, nodes, directives));
         }
         return List.copyOf(shards);
     }
@@ -242,7 +242,7 @@ public final class ControlState {
         return Directives.of(merged.build(), false, sentinelCount);
     }
 
-    private static Shard shard(
+    private static Shard buildShard(
             boolean isStandalone, ShardEntry entry, Map<String, NodeEntry> nodes, Directives directives) {
         var members = new NodeEntry[1 + entry.getReplicasCount()];
         for (int i = 0; i < members.length; i++) {

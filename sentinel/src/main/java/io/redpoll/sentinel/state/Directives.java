@@ -24,15 +24,15 @@ public record Directives(
         var defaults = isStandalone ? STANDALONE_DEFAULTS : CLUSTER_DEFAULTS;
         return new Directives(
                 settings.getQuorum() > 0 ? settings.getQuorum() : sentinelCount / 2 + 1,
-                positiveOr(settings.getDownAfterMs(), defaults.downAfterMs),
-                positiveOr(settings.getFailoverTimeoutMs(), defaults.failoverTimeoutMs),
-                positiveOr(settings.getParallelSyncs(), defaults.parallelSyncs),
+                positiveOrDefault(settings.getDownAfterMs(), defaults.downAfterMs),
+                positiveOrDefault(settings.getFailoverTimeoutMs(), defaults.failoverTimeoutMs),
+                positiveOrDefault(settings.getParallelSyncs(), defaults.parallelSyncs),
                 settings.getAuthUser(),
                 settings.getAuthPass(),
                 settings.getCrashDetection() != Settings.Choice.NO);
     }
 
-    private static int positiveOr(int value, int otherwise) {
+    private static int positiveOrDefault(int value, int otherwise) {
         return value > 0 ? value : otherwise;
     }
 }

@@ -43,7 +43,7 @@ import java.util.stream.Stream;
 final class EntryApplier {
     private static final String NOT_EMPTY_ERROR = "To set a master the node must be empty and without assigned slots.";
 
-    private final ControlSnapshot before;
+    private final ControlSnapshot snapshotBefore;
 
     /// The new map. At the end it is compared with the old one, and gets a new version if it differs.
     private final ClusterMap.Builder map;
@@ -52,10 +52,10 @@ final class EntryApplier {
     private final ReplacedNodes replacedNodes;
     private final MonitoredChange monitoredChange;
 
-    EntryApplier(ControlSnapshot before) {
-        this.before = before;
-        this.state = before.toBuilder();
-        this.map = before.getMap().toBuilder();
+    EntryApplier(ControlSnapshot snapshotBefore) {
+        this.snapshotBefore = snapshotBefore;
+        this.state = snapshotBefore.toBuilder();
+        this.map = snapshotBefore.getMap().toBuilder();
         this.replacedNodes = new ReplacedNodes(state, map);
         this.monitoredChange = new MonitoredChange(state);
     }
@@ -63,7 +63,7 @@ final class EntryApplier {
     /// @throws ChangeRefusedException if the state does not allow it
     ControlSnapshot apply(ControlEntry entry) {
         switch (entry.getChangeCase()) {
-            case PROPOSAL -> propose(entry.getProposal());
+            case PROPOSAL -> applyProposal(entry.getProposal());
             case APPOINT -> appointMaster(entry.getAppoint());
             case MARK -> setFailingFlags(entry.getMark());
             case LOCATE -> updateNodeAddress(entry.getLocate());
@@ -78,8 +78,8 @@ final class EntryApplier {
             case JOIN -> addSentinel(entry.getJoin());
             case PART -> removeSentinel(entry.getPart());
             case INSTALLED -> {
-                checkInstalled(entry.getInstalled());
-                return before;
+                requireCurrentEpoch(entry.getInstalled());
+                return snapshotBefore;
             }
             case ADMIT -> admitNode(entry.getAdmit());
             case STRICT -> confirmStrictVoters(entry.getStrict());
@@ -87,17 +87,17 @@ final class EntryApplier {
             case KEEP -> monitoredChange.setKeptEpoch(entry.getKeep());
             case CANCEL_REMOVAL -> cancelRemoval(entry.getCancelRemoval());
             case MERGE -> {
-                return new StateMerge(before).mergeWith(entry.getMerge());
+                return new StateMerge(snapshotBefore).mergeWith(entry.getMerge());
             }
             case CHANGE_NOT_SET -> throw new ChangeRefusedException("an entry without a change");
         }
         cleanUpVoters();
-        new SlotTransferChange(map).cleanUp();
-        new SlotChange(map).cleanUp();
-        if (!map.build().equals(before.getMap())) {
+        new SlotTransferChange(map).cancelInvalidTransfers();
+        new SlotChange(map).cleanUpAfterMapChange();
+        if (!map.build().equals(snapshotBefore.getMap())) {
             // As long as there is no cluster, nodes need not know about changes of the sentinels.
-            if (map.getNodesCount() > 0 || before.getMap().getNodesCount() > 0) {
-                map.setVersion(Math.max(before.getMap().getVersion(), map.getVersion()) + 1);
+            if (map.getNodesCount() > 0 || snapshotBefore.getMap().getNodesCount() > 0) {
+                map.setVersion(Math.max(snapshotBefore.getMap().getVersion(), map.getVersion()) + 1);
             }
             state.setMap(map);
         }
@@ -106,8 +106,8 @@ final class EntryApplier {
 
     private void cleanUpVoters() {
         var former = Stream.concat(
-                        before.getMonitoredList().stream().map(Monitored::getShard),
-                        before.getMap().getShardsList().stream())
+                        snapshotBefore.getMonitoredList().stream().map(Monitored::getShard),
+                        snapshotBefore.getMap().getShardsList().stream())
                 .collect(Collectors.toMap(ShardEntry::getName, shard -> shard, (first, _) -> first));
         for (var monitored : state.getMonitoredBuilderList()) {
             cleanUpVoters(former, monitored.getShard()).ifPresent(monitored::setShard);
@@ -125,7 +125,7 @@ final class EntryApplier {
             return Optional.empty();
         }
         var cleaned = shard.toBuilder();
-        new VoterChange(cleaned).cleanUp(formerShard);
+        new VoterChange(cleaned).finishShardChange(formerShard);
         return Optional.of(cleaned.build());
     }
 
@@ -142,7 +142,7 @@ final class EntryApplier {
                 .orElseThrow(() -> new ChangeRefusedException("no shard is called " + name));
     }
 
-    private void propose(Proposal proposal) {
+    private void applyProposal(Proposal proposal) {
         switch (proposal.getChangeCase()) {
             case CREATE -> createCluster(proposal.getCreate());
             case MEET -> meetNode(proposal.getMeet());
@@ -328,7 +328,7 @@ final class EntryApplier {
         var target = map.getShardsBuilder(shardIndexOfMaster(replicate.getMasterId()));
         if (target.getReplicasList().contains(node)) {
             new VoterChange(target).cancelRemoval(List.of(node));
-        } else if (requestRemoval(node, target.getId())) {
+        } else if (requestNodeRemoval(node, target.getId())) {
             // A master that is receiving slots may have got a key since it checked that it is empty.
             if (shardWithDataOf(node)
                     .filter(own -> own.getMaster().equals(node))
@@ -341,8 +341,8 @@ final class EntryApplier {
     }
 
     private void forgetNode(String node) {
-        replacedNodes.forget(node);
-        if (!requestRemoval(node, "")) {
+        replacedNodes.forgetReplacedNode(node);
+        if (!requestNodeRemoval(node, "")) {
             return;
         }
         if (isDown(node)) {
@@ -356,7 +356,7 @@ final class EntryApplier {
     ///
     /// @param nextShardId see [LeavingVoter]
     /// @return whether the node can leave at once
-    private boolean requestRemoval(String node, String nextShardId) {
+    private boolean requestNodeRemoval(String node, String nextShardId) {
         var shard = shardWithDataOf(node).orElse(null);
         if (shard == null) {
             return true;
@@ -460,7 +460,7 @@ final class EntryApplier {
     private void confirmStrictVoters(StrictReplicas strict) {
         var voters = new VoterChange(requireShard(strict.getShard()));
         int monitored = monitoredChange.indexOf(strict.getShard());
-        for (var left : voters.confirm(strict)) {
+        for (var left : voters.applyMasterReport(strict)) {
             if (monitored >= 0) {
                 MonitoredChange.removeReplica(state.getMonitoredBuilder(monitored), left.getNodeId());
             } else if (left.getNextShardId().isEmpty()) {
@@ -498,7 +498,7 @@ final class EntryApplier {
         String master = appoint.getMaster();
         var next = shard.toBuilder().setEpoch(appoint.getEpoch());
         if (shard.getStrictReplicas() > 0) {
-            new VoterChange(next).requireVersion(appoint.getVotersVersion());
+            new VoterChange(next).requireVotersVersion(appoint.getVotersVersion());
         }
         if (master.equals(shard.getMaster())) {
             return next.build();
@@ -513,7 +513,7 @@ final class EntryApplier {
                 .build();
     }
 
-    private void checkInstalled(Installed installed) {
+    private void requireCurrentEpoch(Installed installed) {
         int monitored = monitoredChange.indexOf(installed.getShard());
         long epoch = monitored >= 0
                 ? state.getMonitored(monitored).getShard().getEpoch()

@@ -15,7 +15,7 @@ import java.util.List;
 record MonitoredChange(ControlSnapshot.Builder state) {
     /// @param isNameOfShard whether a shard of the cluster has that name
     void monitor(Monitor monitor, boolean isNameOfShard) {
-        if (monitor.getName().isEmpty() || monitor.getName().equals(ControlState.EVERY_SHARD) || isNameOfShard) {
+        if (monitor.getName().isEmpty() || monitor.getName().equals(ControlState.ALL_SHARDS_NAME) || isNameOfShard) {
             throw new ChangeRefusedException("'" + monitor.getName() + "' cannot be the name of a monitored master");
         }
         var first = NodeEntry.newBuilder()

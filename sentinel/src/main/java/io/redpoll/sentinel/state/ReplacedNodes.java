@@ -39,7 +39,7 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
             return false;
         }
         former.ifPresent(this::replace);
-        forget(node.getId());
+        forgetReplacedNode(node.getId());
         map.addNodes(node.toBuilder().setFailing(false));
         map.getShardsBuilder(shard).addReplicas(node.getId());
         return true;
@@ -47,7 +47,7 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
 
     private void replace(NodeEntry former) {
         var shard = map.getShards(shardIndexOf(former.getId()));
-        remember(former.getId(), shard.getId());
+        rememberReplacedNode(former.getId(), shard.getId());
         if (!shard.getMaster().equals(former.getId())) {
             removeOrMarkLeaving(former.getId());
         }
@@ -85,8 +85,8 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
         return Stream.concat(Stream.of(shard.getMaster()), shard.getReplicasList().stream());
     }
 
-    private void remember(String node, String shard) {
-        forget(node);
+    private void rememberReplacedNode(String node, String shard) {
+        forgetReplacedNode(node);
         if (state.getReplacedCount() == REMEMBERED_NODES_MAX) {
             state.removeReplaced(0);
         }
@@ -94,7 +94,7 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     }
 
     /// Removes the entry of a replaced node, because it has returned or an operator does not want it back.
-    void forget(String node) {
+    void forgetReplacedNode(String node) {
         for (int i = state.getReplacedCount() - 1; i >= 0; i--) {
             if (state.getReplaced(i).getNodeId().equals(node)) {
                 state.removeReplaced(i);
@@ -117,7 +117,7 @@ record ReplacedNodes(ControlSnapshot.Builder state, ClusterMap.Builder map) {
     /// Called when a node of the map has announced an address. If it was replaced, it stays after all.
     void cancelReplacement(String node) {
         if (contains(node)) {
-            forget(node);
+            forgetReplacedNode(node);
             map.getShardsBuilderList().forEach(shard -> new VoterChange(shard).cancelRemoval(List.of(node)));
         }
     }

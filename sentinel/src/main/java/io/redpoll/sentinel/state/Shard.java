@@ -37,7 +37,7 @@ public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> node
     }
 
     /// The number of replicas on which every acknowledged write is held; 0 without strict replication.
-    public int strictReplicas() {
+    public int strictReplicaCount() {
         return entry.getStrictReplicas();
     }
 
@@ -49,7 +49,7 @@ public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> node
 
     /// How many voters must answer in an election, so that every acknowledged write is on at least one of them.
     public int votesNeeded() {
-        return strictReplicas() == 0 ? 1 : Math.max(1, voterIds().size() - strictReplicas());
+        return strictReplicaCount() == 0 ? 1 : Math.max(1, voterIds().size() - strictReplicaCount());
     }
 
     /// Whether a voter is about to be removed, which needs the master's confirmation.
@@ -58,9 +58,9 @@ public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> node
     }
 
     /// Tells the master which nodes it may count in strict mode.
-    public AgreeRequest agreeRequest() {
+    public AgreeRequest voterAgreementRequest() {
         return AgreeRequest.newBuilder()
-                .setStrictReplicas(strictReplicas())
+                .setStrictReplicas(strictReplicaCount())
                 .addAllNodes(voterIds().stream()
                         .filter(id -> !isLeaving(id))
                         .sorted()
@@ -69,8 +69,8 @@ public record Shard(boolean isStandalone, ShardEntry entry, List<NodeEntry> node
                 .build();
     }
 
-    /// The entry that commits the master's reply to [#agreeRequest()].
-    public ControlEntry.Builder agreementEntry(AgreeReply reply) {
+    /// The entry that commits the master's reply to [#voterAgreementRequest()].
+    public ControlEntry.Builder voterAgreementEntry(AgreeReply reply) {
         return ControlEntry.newBuilder()
                 .setStrict(StrictReplicas.newBuilder()
                         .setShard(name())

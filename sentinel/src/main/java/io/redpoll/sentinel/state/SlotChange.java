@@ -29,13 +29,13 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         switch (change.getAction()) {
             case STABLE -> endMove(slot);
             case MOVE ->
-                begin(slot, shards.shardOfMaster(change.getSourceId()), shards.shardOfMaster(change.getTargetId()));
+                beginMove(slot, shards.shardOfMaster(change.getSourceId()), shards.shardOfMaster(change.getTargetId()));
             case OWN -> changeOwner(change, shards.shardOfMaster(change.getTargetId()));
             case UNRECOGNIZED -> throw new AssertionError("checked before");
         }
     }
 
-    private void begin(int slot, ShardEntry source, ShardEntry target) {
+    private void beginMove(int slot, ShardEntry source, ShardEntry target) {
         var owner = ownerOf(slot);
         if (source.equals(target)) {
             throw new ChangeRefusedException("Target node is myself");
@@ -75,7 +75,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
         int slot = change.getSlot();
         var owner = ownerOf(slot);
         if (owner != null && !owner.getId().equals(target.getId())) {
-            requireEmpty(change, owner, target);
+            requireSlotEmpty(change, owner, target);
             shards.removeSlots(owner.getId(), singleSlot(slot));
         }
         endMove(slot);
@@ -84,7 +84,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
 
     /// Checks that the slot is still empty on its owner. Since the owner found it empty, neither the move nor the
     /// owner's epoch may have changed, because either change would allow the owner to create keys there again.
-    private void requireEmpty(SetSlot change, ShardEntry owner, ShardEntry target) {
+    private void requireSlotEmpty(SetSlot change, ShardEntry owner, ShardEntry target) {
         boolean isSameMove = map.getMovesList().stream()
                 .anyMatch(move -> move.getSlot() == change.getSlot()
                         && move.getTarget().equals(target.getId())
@@ -110,7 +110,7 @@ record SlotChange(ClusterMap.Builder map, ShardSlots shards) {
 
     /// Called after any change of the map. Ends moves that have lost their source, their target or their slot, and
     /// clears the "moved away" mark of slots that a shard owns again.
-    void cleanUp() {
+    void cleanUpAfterMapChange() {
         if (map.getMovesCount() > 0) {
             endInvalidMoves();
         }

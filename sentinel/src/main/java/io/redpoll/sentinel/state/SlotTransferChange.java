@@ -27,7 +27,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
                         SlotSets.toCheckedBitSet(change.getSlotsList()));
             case COMMIT -> commit(source, change);
             case GIVE_UP ->
-                cancel(transfer ->
+                cancelTransfersIf(transfer ->
                         transfer.getSource().equals(source.getId()) && transfer.getBegan() == change.getBegan());
             case UNRECOGNIZED -> throw new AssertionError("checked before");
         }
@@ -48,7 +48,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
                         + " is already moving key by key. To finish, use cluster-cli rebalance");
             }
         }
-        cancel(transfer -> transfer.getSource().equals(source.getId()));
+        cancelTransfersIf(transfer -> transfer.getSource().equals(source.getId()));
         map.addTransfers(SlotTransfer.newBuilder()
                 .setSource(source.getId())
                 .setTarget(target.getId())
@@ -72,7 +72,7 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
         shards.addSlots(transfer.getTarget(), slots);
     }
 
-    private void cancel(Predicate<SlotTransfer> shouldCancel) {
+    private void cancelTransfersIf(Predicate<SlotTransfer> shouldCancel) {
         for (var transfer : map.getTransfersList().stream().filter(shouldCancel).toList()) {
             map.removeTransfers(map.getTransfersList().indexOf(transfer));
             if (shards.hasShard(transfer.getTarget())) {
@@ -82,13 +82,13 @@ record SlotTransferChange(ClusterMap.Builder map, ShardSlots shards) {
     }
 
     /// Called after any change of the map: cancels transfers that have lost their source, their target or a slot.
-    void cleanUp() {
+    void cancelInvalidTransfers() {
         if (map.getTransfersCount() == 0) {
             return;
         }
         var byId = new HashMap<String, ShardEntry>();
         map.getShardsList().forEach(shard -> byId.putIfAbsent(shard.getId(), shard));
-        cancel(transfer -> {
+        cancelTransfersIf(transfer -> {
             var source = byId.get(transfer.getSource());
             return source == null || !byId.containsKey(transfer.getTarget()) || !ownsAllSlots(source, transfer);
         });

@@ -38,7 +38,7 @@ import java.util.stream.Stream;
 /// @param heapBytes the heap for monitoring nodes, from which the other limits are derived
 public record StateLimits(long heapBytes) {
     /// The commands of a sentinel need little of their share.
-    public static final StateLimits PROCESS = new StateLimits(HeapBudget.COMMANDS.bytesMax());
+    public static final StateLimits PROCESS_WIDE = new StateLimits(HeapBudget.COMMANDS.bytesMax());
 
     /// For names, hosts and ids.
     public static final int TEXT_LENGTH_MAX = 512;
@@ -52,7 +52,7 @@ public record StateLimits(long heapBytes) {
     private static final int HEAP_BYTES_PER_NODE = 48 << 10;
 
     /// Two for a master and for each of two replicas, and a share for clients and files.
-    private static final int DESCRIPTORS_PER_MASTER = 8;
+    private static final int FILE_DESCRIPTORS_PER_MASTER = 8;
 
     /// The connections keep the first entry of their node, even if the state has a smaller one by now.
     private static final int NODE_ENTRY_BYTES_MAX = 8 << 10;
@@ -64,21 +64,21 @@ public record StateLimits(long heapBytes) {
     private static final int HEAP_BYTES_PER_MEMBER = 4 << 20;
 
     /// Five sentinels can always replace five others.
-    private static final int MEMBERS_MIN = 10;
+    private static final int MEMBER_LIMIT_MIN = 10;
 
     /// The state must fit into one gRPC message.
     private static final int SERIALIZED_BYTES_MAX = 3 << 20;
 
     /// The most heap that one byte of a message takes after parsing.
-    private static final int PARSED_BYTES_PER_BYTE = 64;
+    private static final int PARSED_HEAP_PER_BYTE_MAX = 64;
 
     /// The settings of later versions. Each new state copies them, for each shard.
     private static final int UNKNOWN_SETTINGS_BYTES_MAX = 1 << 10;
 
-    private static final String TOO_MANY_SETTINGS = "too many settings are unknown to this sentinel";
+    private static final String TOO_MANY_SETTINGS_ERROR = "too many settings are unknown to this sentinel";
 
     /// Smaller messages are parsed even if the heap is nearly full, so that failovers go on.
-    private static final int UNMEASURED_BYTES_MAX = 256 << 10;
+    private static final int ALWAYS_PARSED_BYTES_MAX = 256 << 10;
 
     public int nodesMax() {
         return (int) (heapBytes / HEAP_BYTES_PER_NODE);
@@ -86,7 +86,7 @@ public record StateLimits(long heapBytes) {
 
     /// The most members of the Raft group. During a change, both the former and the new ones count.
     public int membersMax() {
-        return Math.clamp(heapBytes / HEAP_BYTES_PER_MEMBER, MEMBERS_MIN, 2 * SENTINELS_MAX);
+        return Math.clamp(heapBytes / HEAP_BYTES_PER_MEMBER, MEMBER_LIMIT_MIN, 2 * SENTINELS_MAX);
     }
 
     /// Leaves half of the room to replicas.
@@ -96,7 +96,7 @@ public record StateLimits(long heapBytes) {
 
     /// The size of the largest message that is safe to parse.
     public int messageBytesMax() {
-        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBytes / PARSED_BYTES_PER_BYTE);
+        return (int) Math.min(SERIALIZED_BYTES_MAX, heapBytes / PARSED_HEAP_PER_BYTE_MAX);
     }
 
     /// The size of the largest state in a message.
@@ -112,7 +112,7 @@ public record StateLimits(long heapBytes) {
     /// Estimates the heap that a message takes, or would take after parsing.
     ///
     /// @return [Long#MAX_VALUE] if the message is malformed
-    public static long parsedBytes(Descriptor type, ByteBuffer message) {
+    public static long estimateParsedBytes(Descriptor type, ByteBuffer message) {
         try {
             return ParsedSize.of(type, CodedInputStream.newInstance(message));
         } catch (IOException malformed) {
@@ -122,9 +122,9 @@ public record StateLimits(long heapBytes) {
 
     /// Whether the heap has room now to parse a message and to check its content, for which nobody is charged.
     ///
-    /// @param parsedBytes see [#parsedBytes(Descriptor, ByteBuffer)]; at most [#parsedBytesMax()]
+    /// @param parsedBytes see [#estimateParsedBytes(Descriptor, ByteBuffer)]; at most [#parsedBytesMax()]
     public static boolean heapAllowsParsing(long parsedBytes) {
-        return parsedBytes <= UNMEASURED_BYTES_MAX || MeasuredHeap.hasRoomForTemporaryBytes(2 * parsedBytes);
+        return parsedBytes <= ALWAYS_PARSED_BYTES_MAX || MeasuredHeap.hasRoomForTemporaryBytes(2 * parsedBytes);
     }
 
     /// Whether an entry brings data into the state, or may split ranges of slots.
@@ -146,7 +146,7 @@ public record StateLimits(long heapBytes) {
     }
 
     /// Why an entry that [adds data][#addsData] must not enter the log; empty if it may.
-    public Optional<String> leaderRefusal(ControlState state, ControlEntry entry) {
+    public Optional<String> leaderRefusalReason(ControlState state, ControlEntry entry) {
         // A sentinel that joins has a vote already, so it must fit into a state that clients have filled.
         var limits = entry.hasJoin() ? new StateLimits(heapBytes + heapBytes / 16) : this;
         int serializedBytesMax = entry.hasJoin() ? SERIALIZED_BYTES_MAX : SERIALIZED_BYTES_MAX / 16 * 15;
@@ -155,14 +155,14 @@ public record StateLimits(long heapBytes) {
             var after = state.apply(entry).state().snapshot();
             return limits.limitViolation(before, after, entry, serializedBytesMax)
                     .or(() -> shardLimitViolation(new Growth(before, after)))
-                    .or(() -> refusalByNodes(after)
-                            .filter(_ -> refusalByNodes(before).isEmpty()));
+                    .or(() -> nodeRefusalReason(after)
+                            .filter(_ -> nodeRefusalReason(before).isEmpty()));
         });
     }
 
     private Optional<String> entryLimitViolation(ControlEntry entry) {
         if (countNodeEntries(entry) > nodesMax()) {
-            return heapTooSmall("more nodes");
+            return heapTooSmallReason("more nodes");
         }
         var added = ControlSnapshot.newBuilder()
                 .setMap(entry.getProposal().getAdopt().getMap())
@@ -199,7 +199,7 @@ public record StateLimits(long heapBytes) {
                 .orElse(0);
     }
 
-    private static Optional<String> refusalByNodes(ControlSnapshot state) {
+    private static Optional<String> nodeRefusalReason(ControlSnapshot state) {
         try {
             MapCheck.checkEntries(state.getMap());
             return Optional.empty();
@@ -210,13 +210,13 @@ public record StateLimits(long heapBytes) {
 
     /// Why a follower cannot take a state from its leader; empty if it can. The leader may have a somewhat larger
     /// heap, and entries that it does not check may have added some bytes since its check.
-    public Optional<String> followerRefusal(ControlSnapshot before, ControlSnapshot after) {
+    public Optional<String> followerRefusalReason(ControlSnapshot before, ControlSnapshot after) {
         return followerLimits()
                 .limitViolation(before, after, ControlEntry.getDefaultInstance(), SERIALIZED_BYTES_MAX / 8 * 9);
     }
 
     /// Why a follower cannot even apply an entry, which can take time that is quadratic in its size; empty if it can.
-    public Optional<String> followerRefusal(ControlEntry entry) {
+    public Optional<String> followerRefusalReason(ControlEntry entry) {
         return addsData(entry) ? followerLimits().entryLimitViolation(entry) : Optional.empty();
     }
 
@@ -234,7 +234,7 @@ public record StateLimits(long heapBytes) {
             return Optional.of("the entry of a node is too large");
         }
         if (message instanceof Settings settings && isTooLarge(settings)) {
-            return Optional.of(TOO_MANY_SETTINGS);
+            return Optional.of(TOO_MANY_SETTINGS_ERROR);
         }
         if (message instanceof SlotRange && message.getUnknownFields().getSerializedSize() > 0) {
             return Optional.of("a range of slots is invalid"); // nodes would refuse the map
@@ -297,17 +297,17 @@ public record StateLimits(long heapBytes) {
         }
         boolean isCommand = entry.hasMonitor() && !entry.getMonitor().getFromFile();
         if (isCommand && growth.exceeds(mastersMax(), ControlSnapshot::getMonitoredCount)) {
-            return heapTooSmall("more than " + mastersMax() + " masters");
+            return heapTooSmallReason("more than " + mastersMax() + " masters");
         }
-        long connectedMax = FileDescriptors.OPEN_FILES_MAX / DESCRIPTORS_PER_MASTER;
+        long connectedMax = FileDescriptors.OPEN_FILES_MAX / FILE_DESCRIPTORS_PER_MASTER;
         if (isCommand && growth.exceeds(connectedMax, ControlSnapshot::getMonitoredCount)) {
             return Optional.of("the sentinels have too few file descriptors for more masters: raise ulimit -n");
         }
         if (growth.exceeds(nodesMax(), StateLimits::weightedNodeCount)) {
-            return heapTooSmall("more nodes"); // before the checks that need heap for each node
+            return heapTooSmallReason("more nodes"); // before the checks that need heap for each node
         }
         if (growth.exceeds(0, StateLimits::countOversizedSettings)) {
-            return Optional.of(TOO_MANY_SETTINGS);
+            return Optional.of(TOO_MANY_SETTINGS_ERROR);
         }
         if (growth.exceeds(0, Contradictions::count)) {
             return Optional.of("the state would contradict itself");
@@ -316,11 +316,11 @@ public record StateLimits(long heapBytes) {
             return Optional.of("the state of the sentinels would exceed " + serializedBytesMax + " bytes");
         }
         // A sentinel describes its group in one message, which has all masters and the members.
-        long mastersBytesMax = Math.min(serializedBytesMax, heapBytes / PARSED_BYTES_PER_BYTE) / 4 * 3;
+        long mastersBytesMax = Math.min(serializedBytesMax, heapBytes / PARSED_HEAP_PER_BYTE_MAX) / 4 * 3;
         boolean isTooLarge = growth.exceeds(heapBytes / 6, withRoomForVoterMarks(StateLimits::heapBytesOf))
-                || growth.exceeds(mastersBytesMax, withRoomForVoterMarks(StateLimits::mastersBytes))
+                || growth.exceeds(mastersBytesMax, withRoomForVoterMarks(StateLimits::monitoredMastersBytes))
                 || growth.exceeds(heapBytes / 5, withRoomForVoterMarks(StateLimits::mapBytesOnNodes));
-        return isTooLarge ? heapTooSmall("more data") : Optional.empty();
+        return isTooLarge ? heapTooSmallReason("more data") : Optional.empty();
     }
 
     /// Leaves room for the marks of [VoterChange] on all replicas, because entries that add them are never refused.
@@ -341,7 +341,7 @@ public record StateLimits(long heapBytes) {
                 .forEach(id -> shard.addLeavingBuilder().setNodeId(id).setNextShardId(shard.getId()));
     }
 
-    private static long mastersBytes(ControlSnapshot state) {
+    private static long monitoredMastersBytes(ControlSnapshot state) {
         return state.getMonitoredList().stream()
                 .mapToLong(Monitored::getSerializedSize)
                 .sum();
@@ -366,14 +366,14 @@ public record StateLimits(long heapBytes) {
     /// quarter of `heapBytes`. The end of a transfer is never refused, and can turn each of its ranges into three.
     private static long mapBytesOnNodes(ControlSnapshot state) {
         var transfers = ClusterMap.newBuilder().addAllTransfers(state.getMap().getTransfersList());
-        return receivedBytes(state.getMap()) + 2 * receivedBytes(transfers.build());
+        return serializedPlusParsedBytes(state.getMap()) + 2 * serializedPlusParsedBytes(transfers.build());
     }
 
-    private static long receivedBytes(ClusterMap map) {
+    private static long serializedPlusParsedBytes(ClusterMap map) {
         return map.getSerializedSize() + ParsedSize.of(map);
     }
 
-    private static Optional<String> heapTooSmall(String purpose) {
+    private static Optional<String> heapTooSmallReason(String purpose) {
         return Optional.of("the heap of the sentinels is too small for " + purpose);
     }
 
@@ -385,7 +385,7 @@ public record StateLimits(long heapBytes) {
     }
 
     /// Roughly the heap for a state and for monitoring its nodes.
-    public static long usedBytes(ControlSnapshot state) {
+    public static long estimateHeapBytes(ControlSnapshot state) {
         return weightedNodeCount(state) * HEAP_BYTES_PER_NODE + 4L * state.getSerializedSize();
     }
 
@@ -407,7 +407,7 @@ public record StateLimits(long heapBytes) {
             return value instanceof String text ? 48 + 2L * text.length() : 0;
         }
         long bytes = 24 + 8L * message.getDescriptorForType().getFields().size();
-        bytes += (long) PARSED_BYTES_PER_BYTE * message.getUnknownFields().getSerializedSize();
+        bytes += (long) PARSED_HEAP_PER_BYTE_MAX * message.getUnknownFields().getSerializedSize();
         for (var field : message.getAllFields().values()) {
             bytes += fieldValues(field).stream()
                     .mapToLong(StateLimits::heapBytesOf)

@@ -60,7 +60,7 @@ record VoterChange(ShardEntry.Builder shard) {
         var up = stayingNodeIds().stream().filter(isDown.negate()).collect(Collectors.toSet());
         var next = new HashSet<>(up);
         down.stream().filter(this::isVoter).forEach(next::add);
-        if (isInvariantKept(next, up, shard.getStrictReplicas())) {
+        if (doEnoughVotersHoldWrites(next, up, shard.getStrictReplicas())) {
             return;
         }
         if (!isDown.test(voter)) {
@@ -73,10 +73,10 @@ record VoterChange(ShardEntry.Builder shard) {
 
     void cancelRemoval(Collection<String> voters) {
         var cancelled = new HashSet<>(voters);
-        keepLeaving(mark -> !cancelled.contains(mark.getNodeId()));
+        retainLeavingVoters(mark -> !cancelled.contains(mark.getNodeId()));
     }
 
-    private void keepLeaving(Predicate<LeavingVoter> rule) {
+    private void retainLeavingVoters(Predicate<LeavingVoter> rule) {
         var kept = shard.getLeavingList().stream().filter(rule).toList();
         shard.clearLeaving().addAllLeaving(kept);
     }
@@ -85,11 +85,11 @@ record VoterChange(ShardEntry.Builder shard) {
     ///
     /// @return the nodes that are no longer voters; the caller must remove those that do not stay in this shard
     /// @throws ChangeRefusedException if the report is outdated
-    List<LeavingVoter> confirm(StrictReplicas report) {
+    List<LeavingVoter> applyMasterReport(StrictReplicas report) {
         if (shard.getEpoch() != report.getEpoch()) {
             throw new ChangeRefusedException("epoch " + shard.getEpoch() + " has begun");
         }
-        requireVersion(report.getVotersVersion());
+        requireVotersVersion(report.getVotersVersion());
         if (report.getNextVersion() > 0) {
             shard.setVotersVersion(Math.max(shard.getVotersVersion() + 1, report.getNextVersion()));
             return List.of();
@@ -105,19 +105,21 @@ record VoterChange(ShardEntry.Builder shard) {
         } else if (wanted > 0 && wanted < shard.getStrictReplicas()) {
             shard.setStrictReplicas(wanted);
         }
-        keepJoining(replica -> !holders.contains(replica));
-        var left = removeLeaving(holders);
-        if (wanted == 0 ? holders.containsAll(remainingNodeIds(left)) : isInvariantKept(voters(), holders, wanted)) {
+        retainJoiningReplicas(replica -> !holders.contains(replica));
+        var left = removeLeavingVoters(holders);
+        if (wanted == 0
+                ? holders.containsAll(remainingNodeIds(left))
+                : doEnoughVotersHoldWrites(voters(), holders, wanted)) {
             shard.setStrictReplicas(wanted);
         }
         return left;
     }
 
     /// Makes the leaving voters joining replicas, if the other voters have all acknowledged writes.
-    private List<LeavingVoter> removeLeaving(Set<String> holders) {
+    private List<LeavingVoter> removeLeavingVoters(Set<String> holders) {
         var next = voters();
         next.retainAll(new HashSet<>(stayingNodeIds()));
-        if (!isInvariantKept(next, holders, shard.getStrictReplicas())) {
+        if (!doEnoughVotersHoldWrites(next, holders, shard.getStrictReplicas())) {
             return List.of();
         }
         var left = List.copyOf(shard.getLeavingList());
@@ -127,12 +129,12 @@ record VoterChange(ShardEntry.Builder shard) {
     }
 
     /// Whether the invariant holds for writes that the holders have.
-    private static boolean isInvariantKept(Set<String> voters, Set<String> holders, int replicas) {
+    private static boolean doEnoughVotersHoldWrites(Set<String> voters, Set<String> holders, int replicas) {
         return voters.stream().filter(holders::contains).count() >= Math.min(replicas + 1, voters.size());
     }
 
     /// @throws ChangeRefusedException if the voters have another version
-    void requireVersion(long version) {
+    void requireVotersVersion(long version) {
         if (shard.getVotersVersion() != version) {
             throw new ChangeRefusedException("the voters of " + shard.getName() + " have changed meanwhile");
         }
@@ -142,15 +144,15 @@ record VoterChange(ShardEntry.Builder shard) {
     /// changed.
     ///
     /// @param before the shard before the change
-    void cleanUp(ShardEntry before) {
+    void finishShardChange(ShardEntry before) {
         var former = nodeIds(before.toBuilder());
         var joining = new HashSet<>(shard.getJoiningList());
         shard.getReplicasList().stream()
                 .filter(id -> !former.contains(id) && joining.add(id))
                 .forEach(shard::addJoining);
         Set<String> strictReplicas = shard.getStrictReplicas() > 0 ? new HashSet<>(shard.getReplicasList()) : Set.of();
-        keepJoining(strictReplicas::contains);
-        keepLeaving(mark -> strictReplicas.contains(mark.getNodeId()) && !joining.contains(mark.getNodeId()));
+        retainJoiningReplicas(strictReplicas::contains);
+        retainLeavingVoters(mark -> strictReplicas.contains(mark.getNodeId()) && !joining.contains(mark.getNodeId()));
         if (shard.getLeavingList().stream().allMatch(this::staysInShard)) {
             shard.clearLeaving(); // the removal for which they stopped voting was cancelled
         }
@@ -167,7 +169,7 @@ record VoterChange(ShardEntry.Builder shard) {
         return !mark.getNextShardId().isEmpty() && mark.getNextShardId().equals(shard.getId());
     }
 
-    private void keepJoining(Predicate<String> rule) {
+    private void retainJoiningReplicas(Predicate<String> rule) {
         var kept = shard.getJoiningList().stream().filter(rule).toList();
         shard.clearJoining().addAllJoining(kept);
     }

@@ -1,8 +1,8 @@
 package io.redpoll.sentinel.channel;
 
-import static io.redpoll.sentinel.channel.HandshakeBackoff.BURST_FAILURES_MAX;
+import static io.redpoll.sentinel.channel.HandshakeBackoff.BACKOFF_NS_MAX;
+import static io.redpoll.sentinel.channel.HandshakeBackoff.FAILURES_WITHOUT_DELAY_MAX;
 import static io.redpoll.sentinel.channel.HandshakeBackoff.FAILURE_INTERVAL_NS;
-import static io.redpoll.sentinel.channel.HandshakeBackoff.WAIT_NS_MAX;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -21,7 +21,7 @@ class HandshakeBackoffTest {
     private final HandshakeBackoff backoff = new HandshakeBackoff(() -> nowNs);
 
     @Test
-    void failingServersShareOneRateEqually() {
+    void failingServersShareOneRateLimitEqually() {
         var handshakes = new int[400];
         int intervals = 4_000;
         for (int i = 0; i < intervals; i++) {
@@ -32,24 +32,24 @@ class HandshakeBackoffTest {
         }
 
         var counts = Arrays.stream(handshakes).summaryStatistics();
-        assertTrue(counts.getSum() <= intervals + BURST_FAILURES_MAX + handshakes.length, counts.toString());
+        assertTrue(counts.getSum() <= intervals + FAILURES_WITHOUT_DELAY_MAX + handshakes.length, counts.toString());
         assertTrue(counts.getMin() >= intervals / handshakes.length, counts.toString());
     }
 
     @Test
     void serverThatHasNotFailedDoesNotWait() {
-        failWithServers(2 * BURST_FAILURES_MAX);
+        failWithServers(2 * FAILURES_WITHOUT_DELAY_MAX);
 
-        assertTrue(tryAndFail(2 * BURST_FAILURES_MAX));
-        assertFalse(tryAndFail(2 * BURST_FAILURES_MAX));
+        assertTrue(tryAndFail(2 * FAILURES_WITHOUT_DELAY_MAX));
+        assertFalse(tryAndFail(2 * FAILURES_WITHOUT_DELAY_MAX));
     }
 
     @Test
-    void waitHasALimit() {
+    void backoffDelayIsCapped() {
         failWithServers(20_000);
         assertFalse(tryAndFail(19_999));
 
-        nowNs += WAIT_NS_MAX;
+        nowNs += BACKOFF_NS_MAX;
 
         assertTrue(tryAndFail(19_999));
     }
@@ -57,7 +57,7 @@ class HandshakeBackoffTest {
     @Test
     void handlerClosesConnectionsAfterTheBurst() throws Exception {
         int connected = 0;
-        for (int i = 0; i < 2 * BURST_FAILURES_MAX; i++) {
+        for (int i = 0; i < 2 * FAILURES_WITHOUT_DELAY_MAX; i++) {
             var engine = SSLContext.getDefault().createSSLEngine();
             engine.setUseClientMode(true);
             var channel = new EmbeddedChannel(backoff.newHandler(), new SslHandler(engine));
@@ -67,7 +67,7 @@ class HandshakeBackoffTest {
             channel.finishAndReleaseAll();
         }
 
-        assertEquals(BURST_FAILURES_MAX + 1, connected);
+        assertEquals(FAILURES_WITHOUT_DELAY_MAX + 1, connected);
     }
 
     private void failWithServers(int count) {

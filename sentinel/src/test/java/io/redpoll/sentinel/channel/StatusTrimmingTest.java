@@ -21,7 +21,7 @@ class StatusTrimmingTest {
     }
 
     @Test
-    void largeStatusLosesOnlyWhatNoSentinelUses() {
+    void onlyUnusedFieldsAreTrimmedFromALargeStatus() {
         var unknown = UnknownFieldSet.newBuilder().mergeVarintField(99, 1).build();
         var large = usual.toBuilder().setLinkError("x".repeat(15_000)).setUnknownFields(unknown);
         large.getPositionBuilder().setUnknownFields(unknown);

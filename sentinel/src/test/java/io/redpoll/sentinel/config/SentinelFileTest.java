@@ -95,7 +95,7 @@ class SentinelFileTest {
     }
 
     @Test
-    void commandLineComesAfterTheFile() throws Exception {
+    void commandLineOverridesTheFile() throws Exception {
         var config = read(
                 "port 5000\nsentinel down-after-milliseconds m 900\n",
                 "--port",
@@ -148,7 +148,7 @@ class SentinelFileTest {
     }
 
     @Test
-    void wrongLinesAreRefusedWithTheirNumber() {
+    void invalidLinesAreRefusedWithTheirLineNumber() {
         assertWrong("port 65536", "argument must be between 0 and 65535");
         assertWrong("port x", "argument couldn't be parsed into an integer");
         assertWrong("sentinel unknown m 1", "Unrecognized sentinel configuration statement");

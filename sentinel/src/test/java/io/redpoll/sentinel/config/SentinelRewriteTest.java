@@ -54,12 +54,12 @@ class SentinelRewriteTest {
     }
 
     @Test
-    void onlyRemovalsOfLinesInTheFileAreRemembered() throws Exception {
+    void removalIsRememberedOnlyIfTheLineIsInTheFile() throws Exception {
         var path = Files.writeString(
                 directory.resolve("sentinel.conf"), "port 1\nuser old on\nsentinel monitor m h 1 1\n");
         var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
         file.setLine(List.of("user", "new"), List.of("on"));
-        file.write();
+        file.writeFile();
         file.setLine(List.of("user", "new"), List.of());
         file.setLine(List.of("user", "old"), List.of());
         file.removeMaster("m");
@@ -69,7 +69,7 @@ class SentinelRewriteTest {
         }
         var forgotten = List.of("user u0 on", "sentinel monitor m0 h 1 1");
         Files.write(path, forgotten, StandardOpenOption.APPEND);
-        file.write();
+        file.writeFile();
         assertEquals(List.of("port 1", forgotten.getFirst(), forgotten.getLast()), Files.readAllLines(path));
     }
 
@@ -87,7 +87,7 @@ class SentinelRewriteTest {
         var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
 
         names.forEach(name -> file.setLine(List.of("user", name), List.of("on")));
-        file.write();
+        file.writeFile();
 
         assertEquals(names.size(), Files.readAllLines(path).size());
     }
@@ -112,7 +112,7 @@ class SentinelRewriteTest {
         var state = ControlSnapshot.newBuilder();
         addMaster(state, "m", 1);
         var host = "\0".repeat(10_000);
-        for (long chars = 0; chars <= StateLimits.PROCESS.heapBytes() / 32; chars += 4L * host.length()) {
+        for (long chars = 0; chars <= StateLimits.PROCESS_WIDE.heapBytes() / 32; chars += 4L * host.length()) {
             state.getMapBuilder().addSentinelsBuilder().setHost(host).setPort(1);
         }
         assertEquals(0, Files.size(written(state)));
@@ -127,7 +127,7 @@ class SentinelRewriteTest {
         var restarted = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
         restarted.updateMasters(
                 new ControlState(stateWithOverHalfOfTheLimit("after").build()), "self");
-        restarted.write();
+        restarted.writeFile();
 
         assertEquals(before.length(), Files.size(path));
     }
@@ -136,7 +136,7 @@ class SentinelRewriteTest {
         var state = ControlSnapshot.newBuilder();
         addMaster(state, master, 1);
         var host = "\0".repeat(10_000);
-        for (long chars = 0; chars <= StateLimits.PROCESS.heapBytes() / 64; chars += 4L * host.length()) {
+        for (long chars = 0; chars <= StateLimits.PROCESS_WIDE.heapBytes() / 64; chars += 4L * host.length()) {
             state.getMapBuilder()
                     .addSentinelsBuilder()
                     .setId("id")
@@ -157,7 +157,7 @@ class SentinelRewriteTest {
         var path = Files.createFile(directory.resolve("sentinel.conf"));
         var file = new SentinelRewrite(ConfigSources.read(List.of(path.toString())));
         file.updateMasters(new ControlState(state.build()), "self");
-        file.write();
+        file.writeFile();
         return path;
     }
 
@@ -175,7 +175,7 @@ class SentinelRewriteTest {
                     .state();
         }
         file.updateMasters(state, "self");
-        file.write();
+        file.writeFile();
         return Files.readAllLines(path);
     }
 }

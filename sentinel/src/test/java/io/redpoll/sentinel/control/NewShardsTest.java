@@ -51,7 +51,7 @@ class NewShardsTest {
     }
 
     @Test
-    void otherNodesFillTheFreePlacesOnAnotherHost() {
+    void unassignedNodesFillShardsOnOtherHosts() {
         add("a", PORT + 1);
         addToShard(1, "c");
         add("a", PORT);

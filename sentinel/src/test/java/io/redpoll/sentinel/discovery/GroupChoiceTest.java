@@ -20,12 +20,12 @@ class GroupChoiceTest {
     /// The view of the first member, which knows no leader.
     private static GroupReply.Builder member(String members) {
         var reply = GroupReply.newBuilder().setSentinelId(members.substring(0, 1));
-        members.chars().forEach(name -> reply.addPeers(peer((char) name).toWire()));
+        members.chars().forEach(name -> reply.addPeers(peer((char) name).toGroupPeer()));
         return reply.setSelf(reply.getPeers(0));
     }
 
     private static GroupReply.Builder leader(String members) {
-        return member(members).setLeader(peer(members.charAt(0)).toWire());
+        return member(members).setLeader(peer(members.charAt(0)).toGroupPeer());
     }
 
     private static boolean moves(GroupReply.Builder own, GroupReply.Builder other) {
@@ -41,7 +41,7 @@ class GroupChoiceTest {
     }
 
     @Test
-    void exactlyOneOfTwoGroupsMoves() {
+    void exactlyOneOfTwoGroupsJoinsTheOther() {
         assertWins(leader("a"), leader("b"));
         assertWins(leader("da"), leader("bc"));
         assertWins(leader("bc"), leader("a"));
@@ -50,7 +50,7 @@ class GroupChoiceTest {
     }
 
     @Test
-    void groupWithAClusterMapNeverMoves() {
+    void groupWithAClusterMapNeverJoinsAnother() {
         assertFalse(moves(member("c").setHasCluster(true), leader("ab").setHasCluster(true)));
     }
 
@@ -60,15 +60,15 @@ class GroupChoiceTest {
     }
 
     @Test
-    void sentinelStaysDuringAnElection() {
+    void sentinelStaysInItsGroupDuringAnElection() {
         var answers = List.of(new GroupView(leader("de").build()));
         var choice = new GroupChoice(new GroupView(member("abc").build()), answers);
         assertEquals(Optional.empty(), choice.groupToJoin(answers, false));
     }
 
     @Test
-    void sentinelMovesIfItsMajorityHasLostItsData() {
-        var again = new Peer("b_2", peer('b').address()).toWire();
+    void sentinelChangesGroupIfItsMajorityHasLostItsData() {
+        var again = new Peer("b_2", peer('b').address()).toGroupPeer();
         var newGroup = GroupReply.newBuilder()
                 .setSentinelId("b")
                 .addPeers(again)

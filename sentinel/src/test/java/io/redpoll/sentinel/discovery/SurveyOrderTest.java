@@ -20,14 +20,15 @@ class SurveyOrderTest {
         order.recordRequest(dead.get(0));
 
         assertEquals(
-                List.of(real, dead.get(1), dead.get(0)), order.of(List.of(dead.get(0), dead.get(1), real), List.of()));
+                List.of(real, dead.get(1), dead.get(0)),
+                order.prioritize(List.of(dead.get(0), dead.get(1), real), List.of()));
     }
 
     @Test
     void announcedAndConfiguredAddressesDoNotCrowdEachOtherOut() {
         order.recordRequest(real);
 
-        assertEquals(1, order.of(dead, List.of(real)).indexOf(real));
-        assertEquals(0, order.of(List.of(real), dead).indexOf(real));
+        assertEquals(1, order.prioritize(dead, List.of(real)).indexOf(real));
+        assertEquals(0, order.prioritize(List.of(real), dead).indexOf(real));
     }
 }

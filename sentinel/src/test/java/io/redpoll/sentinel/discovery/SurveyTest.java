@@ -42,7 +42,7 @@ class SurveyTest {
             candidates.add(silentServer());
         }
 
-        var survey = Survey.of(List.of(), candidates, ControlState.empty(), channels, _ -> {});
+        var survey = Survey.askSentinels(List.of(), candidates, ControlState.empty(), channels, _ -> {});
 
         assertEquals(
                 Set.copyOf(candidates.subList(0, RpcChannels.NON_MEMBER_CONNECTIONS_MAX - 1)),
@@ -55,7 +55,7 @@ class SurveyTest {
                 .limit(10)
                 .toList();
 
-        var survey = Survey.of(required, List.of(), ControlState.empty(), channels, _ -> {});
+        var survey = Survey.askSentinels(required, List.of(), ControlState.empty(), channels, _ -> {});
 
         assertEquals(Set.copyOf(required), survey.failures().keySet());
     }

@@ -120,7 +120,7 @@ class SwitchMasterTest {
 
     private static void propose(ControlGroup group, ControlEntry.Builder... entries) throws IOException {
         for (var entry : entries) {
-            var outcome = group.propose(entry);
+            var outcome = group.commitAndAwaitApplied(entry);
             assertTrue(outcome.getAccepted(), outcome.getReason());
         }
     }

@@ -25,35 +25,35 @@ class BallotTest {
     @Test
     void strictModeChangesHowManyNodesMustAnswer() {
         assertNotNull(Ballot.forSentinel("sentinel", shard(1, 0), 2)
-                .countVotes(ONE, Ballot.Candidacy.OPEN)
+                .countVotes(ONE, Ballot.Candidacy.ANY_NODE)
                 .winner());
         var strict = Ballot.forSentinel("sentinel", shard(1, 1), 2);
-        assertNull(strict.countVotes(ONE, Ballot.Candidacy.OPEN).winner());
-        assertNotNull(strict.countVotes(TWO, Ballot.Candidacy.OPEN).winner());
+        assertNull(strict.countVotes(ONE, Ballot.Candidacy.ANY_NODE).winner());
+        assertNotNull(strict.countVotes(TWO, Ballot.Candidacy.ANY_NODE).winner());
     }
 
     @Test
     void reasonNamesStrictModeOnlyIfItIsOn() {
         var reasons = Stream.of(0, 1)
                 .map(strictReplicas -> Ballot.forSentinel("sentinel", shard(1, strictReplicas), 2)
-                        .countVotes(List.of(), Ballot.Candidacy.OPEN)
-                        .reason()
+                        .countVotes(List.of(), Ballot.Candidacy.ANY_NODE)
+                        .failureReason()
                         .replaceFirst(" needs.*", ""));
         assertEquals(List.of("an election", "replication-mode strict: an election"), reasons.toList());
     }
 
     /// The excluded replica may be the only one that has a write which was acknowledged in strict mode.
     @Test
-    void strictModeChangesWhoWins() {
+    void strictModeChangesWhichNodeWins() {
         var excluded = at("b", 1, 200).toBuilder().setReplicaPriority(0).build();
         var replies = List.of(at("a", 1, 100), excluded);
         assertEquals(
                 "a",
-                winner(Ballot.forSentinel("sentinel", shard(1, 0), 2), replies, Ballot.Candidacy.OPEN)
+                winner(Ballot.forSentinel("sentinel", shard(1, 0), 2), replies, Ballot.Candidacy.ANY_NODE)
                         .getNodeId());
         assertEquals(
                 "b",
-                winner(Ballot.forSentinel("sentinel", shard(1, 1), 2), replies, Ballot.Candidacy.OPEN)
+                winner(Ballot.forSentinel("sentinel", shard(1, 1), 2), replies, Ballot.Candidacy.ANY_NODE)
                         .getNodeId());
     }
 
@@ -66,18 +66,18 @@ class BallotTest {
                 .build();
         var ballot = Ballot.forSentinel("sentinel", shard(0, 0), 2);
 
-        assertEquals(excluded, winner(ballot, List.of(at("a", 1, 100), excluded), Ballot.Candidacy.OPEN));
+        assertEquals(excluded, winner(ballot, List.of(at("a", 1, 100), excluded), Ballot.Candidacy.ANY_NODE));
     }
 
     @Test
-    void nodeWithUnrelatedDataWinsOnlyWithoutOthersAndOutsideStrictMode() {
+    void unrelatedDataWinsOnlyUnopposedAndOutsideStrictMode() {
         var own = at("a", 1, 100).toBuilder().setShardId("own").build();
         var unrelated = at("b", 5, 900).toBuilder().setShardId("other").build();
 
-        assertEquals(own, winner(ballotWithShardId(0), List.of(own, unrelated), Ballot.Candidacy.OPEN));
-        assertEquals(unrelated, winner(ballotWithShardId(0), List.of(unrelated), Ballot.Candidacy.OPEN));
+        assertEquals(own, winner(ballotWithShardId(0), List.of(own, unrelated), Ballot.Candidacy.ANY_NODE));
+        assertEquals(unrelated, winner(ballotWithShardId(0), List.of(unrelated), Ballot.Candidacy.ANY_NODE));
         assertNull(ballotWithShardId(2)
-                .countVotes(List.of(unrelated), Ballot.Candidacy.OPEN)
+                .countVotes(List.of(unrelated), Ballot.Candidacy.ANY_NODE)
                 .winner());
     }
 
@@ -93,25 +93,25 @@ class BallotTest {
         var joining =
                 new Shard(false, shard.entry().toBuilder().addJoining("a").build(), shard.nodes(), shard.directives());
         var ballot = Ballot.forSentinel("sentinel", joining, 2);
-        assertNull(ballot.countVotes(List.of(promise("a"), promise("removed")), Ballot.Candidacy.OPEN)
+        assertNull(ballot.countVotes(List.of(promise("a"), promise("removed")), Ballot.Candidacy.ANY_NODE)
                 .winner());
         assertEquals(
                 "b",
-                winner(ballot, List.of(promise("b"), at("removed", 1, 9)), Ballot.Candidacy.OPEN)
+                winner(ballot, List.of(promise("b"), at("removed", 1, 9)), Ballot.Candidacy.ANY_NODE)
                         .getNodeId());
     }
 
     @Test
-    void leadRequestHasTheLatestStrictReplicaCount() {
+    void promotionRequestHasTheLatestStrictReplicaCount() {
         var ballot = Ballot.forSentinel("sentinel", shard(1, 1), 2);
-        assertEquals(2, ballot.leadRequest(promise("a"), shard(2, 2)).getStrictReplicas());
+        assertEquals(2, ballot.buildPromotionRequest(promise("a"), shard(2, 2)).getStrictReplicas());
     }
 
     @Test
     void selfPromotedReplicaDoesNotWinIfTheMasterIsKept() {
         var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 3);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 1, 400));
-        assertEquals("a", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
+        assertEquals("a", winner(ballot, replies, Ballot.Candidacy.ANY_NODE).getNodeId());
         var kept = Ballot.Candidacy.withDataUpTo(1);
         assertEquals("m", winner(ballot, replies, kept).getNodeId());
         assertEquals("b", winner(ballot, replies.subList(1, 3), kept).getNodeId(), "the master has crashed meanwhile");
@@ -120,7 +120,7 @@ class BallotTest {
     /// In strict mode, once most nodes follow the promoted replica, the former master cannot have acknowledged any more
     /// writes, but the promoted replica may have.
     @Test
-    void selfPromotedReplicaWinsIfItHasTooManyReplicasToKeepTheMaster() {
+    void selfPromotedReplicaWinsIfMostNodesFollowIt() {
         var ballot = Ballot.forSentinel("sentinel", shard(1, 1), 3);
         var kept = Ballot.Candidacy.withDataUpTo(1);
         var replies = List.of(at("m", 1, 500), at("a", 2, 8), at("b", 2, 7));
@@ -130,7 +130,7 @@ class BallotTest {
         assertEquals("m", winner(ballot, withMaster, kept).getNodeId());
         var unclear = ballot.countVotes(withMaster.subList(0, 2), kept);
         assertNull(unclear.winner(), "the other replica may follow either of the two");
-        assertTrue(unclear.reason().contains("cluster-cli failover --force"), unclear.reason());
+        assertTrue(unclear.failureReason().contains("cluster-cli failover --force"), unclear.failureReason());
     }
 
     @Test
@@ -145,8 +145,9 @@ class BallotTest {
 
         var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 2);
 
-        assertEquals("m", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
-        assertNull(ballot.countVotes(replies, Ballot.Candidacy.of("b", true)).winner());
+        assertEquals("m", winner(ballot, replies, Ballot.Candidacy.ANY_NODE).getNodeId());
+        assertNull(
+                ballot.countVotes(replies, Ballot.Candidacy.onlyNode("b", true)).winner());
     }
 
     @Test
@@ -158,11 +159,11 @@ class BallotTest {
 
         var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 2);
 
-        assertEquals("a", winner(ballot, replies, Ballot.Candidacy.OPEN).getNodeId());
+        assertEquals("a", winner(ballot, replies, Ballot.Candidacy.ANY_NODE).getNodeId());
     }
 
     @Test
-    void nodeThatKnowsANewerEpochAsksForAnotherAttempt() {
+    void nodeWithANewerEpochCausesAnElectionRetry() {
         var ballot = Ballot.forSentinel("sentinel", shard(1, 0), 2);
         assertEquals(0, ballot.nextEpoch(TWO));
         var refusal = PromiseReply.newBuilder().setPromisedEpoch(7).build();
@@ -191,7 +192,7 @@ class BallotTest {
 
     /// Otherwise a replica could take the journal of another master for its own, and keep different data.
     @Test
-    void epochsOfOtherNamesOrMastersHaveOtherCoordinators() {
+    void coordinatorIdDependsOnShardNameAndMaster() {
         assertNotEquals(coordinator("mymaster", "a"), coordinator("mymaster", "b"));
         assertNotEquals(coordinator("Aa", "a"), coordinator("BB", "a"));
     }
@@ -200,7 +201,7 @@ class BallotTest {
         var entry = ShardEntry.newBuilder().setName(name).setMaster(master).build();
         var nodes = List.of(NodeEntry.newBuilder().setId(master).build());
         var shard = new Shard(true, entry, nodes, shard(1, 0).directives());
-        return Ballot.forSentinel("sentinel", shard, 2).coordinator();
+        return Ballot.forSentinel("sentinel", shard, 2).coordinatorId();
     }
 
     private static Shard shard(long epoch, int strictReplicas) {

@@ -58,7 +58,7 @@ class ChoiceTest {
     }
 
     @Test
-    void positionDecidesInStrictModeWhateverThePriority() {
+    void journalPositionOutranksPriorityInStrictMode() {
         var strict = new MasterSelection.Electorate(3, 2, "m", true, false);
         var excluded = prioritized("a", 108, 0);
         assertEquals(
@@ -101,7 +101,7 @@ class ChoiceTest {
     }
 
     @Test
-    void nodeThatRefusedNeverWins() {
+    void nodeThatRefusedToVoteNeverWins() {
         var refused = reply("b", 3, 900).toBuilder().setGranted(false).build();
         assertEquals("a", choose(reply("a", 3, 100), refused));
     }
@@ -121,7 +121,7 @@ class ChoiceTest {
     }
 
     @Test
-    void bestNodeWinsIfAllHavePromisedAndNoneHasCaughtUp() {
+    void bestNodeWinsIfAllHaveVotedAndNoneHasCaughtUp() {
         var replies = Stream.of(reply("m", 0, 0), reply("a", 2, 50), reply("b", 2, 40))
                 .map(reply -> reply.toBuilder().setCaughtUp(false).build())
                 .toList();

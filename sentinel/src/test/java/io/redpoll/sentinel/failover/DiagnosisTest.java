@@ -46,7 +46,7 @@ class DiagnosisTest {
     }
 
     @Test
-    void replicaIsAwaitedIfTheMasterIsBackWithALogFromBeforeItsEpoch() {
+    void replicaIsAwaitedIfTheMasterReturnsWithAnOutdatedLog() {
         assertEquals(Diagnosis.AWAIT_REPLICA, diagnose(6, restarted(true), DOWN));
         assertEquals(Diagnosis.ELECT, diagnose(5, restarted(true), DOWN));
     }
@@ -73,7 +73,7 @@ class DiagnosisTest {
 
     /// The limit is 10 s plus ten timeouts, and the time since the master's failure does not count.
     @Test
-    void masterIsNotReplacedByAReplicaThatLostItsLinkLongBefore() {
+    void masterIsNotReplacedByALongDisconnectedReplica() {
         var replica = complete(5).setValidityFactor(10);
         assertEquals(
                 Diagnosis.FAIL_OVER, diagnose(5, OBJECTIVELY_DOWN, seen(replica.setLinkDownMs(SILENCE_MS + 20_000))));
@@ -84,7 +84,7 @@ class DiagnosisTest {
     }
 
     @Test
-    void onlySubjectivelyDownMasterIsNotReplaced() {
+    void masterThatIsOnlySubjectivelyDownIsNotReplaced() {
         assertEquals(Diagnosis.UNCLEAR, diagnose(5, DOWN, follows(5)));
     }
 

@@ -68,7 +68,7 @@ class HealthTest {
         return new ControlState(ControlSnapshot.newBuilder()
                 .setMap(map)
                 .addSettings(NamedSettings.newBuilder()
-                        .setName(ControlState.EVERY_SHARD)
+                        .setName(ControlState.ALL_SHARDS_NAME)
                         .setCurrent(Settings.newBuilder()
                                 .setDownAfterMs(DOWN_AFTER_MS)
                                 .setCrashDetection(crashDetection)
@@ -226,17 +226,17 @@ class HealthTest {
     void nodeIsOnlySubjectivelyDownWhileAMajorityReachesIt() {
         network.unreachable.add("n1");
         pass(10_000);
-        assertEquals(Optional.empty(), health.nodeOnlyOthersReach(), "one of two is no majority");
+        assertEquals(Optional.empty(), health.nodeReachableOnlyByOthers(), "one of two is no majority");
 
         var three = state.snapshot().toBuilder();
         three.getMapBuilder().addSentinels(SentinelEntry.newBuilder().setId("third"));
         state = new ControlState(three.build());
         pass(1_000);
-        assertEquals(Optional.of("n1"), health.nodeOnlyOthersReach().map(NodeEntry::getId));
+        assertEquals(Optional.of("n1"), health.nodeReachableOnlyByOthers().map(NodeEntry::getId));
 
         network.downForOther.add("n1");
         pass(1_000);
-        assertEquals(Optional.empty(), health.nodeOnlyOthersReach());
+        assertEquals(Optional.empty(), health.nodeReachableOnlyByOthers());
     }
 
     @Test
@@ -291,15 +291,15 @@ class HealthTest {
 
     /// A replica that was restarted may lack the last writes, which only its next reply tells.
     @Test
-    void statusFromBeforeABrokenConnectionIsNotUsed() {
+    void statusFromBeforeADisconnectIsNotUsed() {
         var shard = state.shard("a").orElseThrow();
         var replica = shard.replicas().getFirst();
-        assertNotNull(health.of(replica, shard).observation());
+        assertNotNull(health.verdictFor(replica, shard).observation());
         network.kill("n3");
         pass(10);
-        assertNull(health.of(replica, shard).observation());
+        assertNull(health.verdictFor(replica, shard).observation());
         network.refusing.clear();
-        msUntil(() -> health.of(replica, shard).observation() != null);
+        msUntil(() -> health.verdictFor(replica, shard).observation() != null);
     }
 
     @Test
@@ -337,7 +337,7 @@ class HealthTest {
     }
 
     @Test
-    void withoutCrashDetectionACrashedNodeIsDownNoLaterThanASilentOne() {
+    void crashedNodeTimesOutIfCrashDetectionIsOff() {
         state = state(Settings.Choice.NO);
         pass(130);
         network.kill("n1");
@@ -430,7 +430,7 @@ class HealthTest {
     }
 
     @Test
-    void nodesThatComeAndGoDoNotHideASilentMaster() {
+    void flappingNodesDoNotHideASilentMaster() {
         network.silent.addAll(List.of("n1", "n4"));
         for (int i = 0; i < 10; i++) {
             network.silent.add("n2");
@@ -453,7 +453,7 @@ class HealthTest {
     }
 
     @Test
-    void onlyTheShardThatNeedsAttentionIsWatchedClosely() {
+    void onlyTheUnhealthyShardIsPolledMoreOften() {
         health.watchClosely(Set.of("a"));
         long before = network.questions;
         pass(10_000);

@@ -128,7 +128,7 @@ class ControlGroupTest {
 
             Await.until("it knows of its removal", removed.group::isRemoved);
             removed.group.close();
-            assertEquals(3, removed.group.peers().size(), "it can still ask its former group");
+            assertEquals(3, removed.group.lastKnownPeers().size(), "it can still ask its former group");
         }
     }
 
@@ -151,17 +151,17 @@ class ControlGroupTest {
                         _ -> fail("it is alone"),
                         RaftTiming.DEFAULT,
                         new Semaphore(2))) {
-            group.changeGroup(() -> group.startAlone("first"));
+            group.runGroupMoveWithNewId(() -> group.startAlone("first"));
             assertThrows(
                     IOException.class,
-                    () -> group.changeGroup(() -> {
+                    () -> group.runGroupMoveWithNewId(() -> {
                         throw new IOException("a refused move does not count");
                     }));
-            group.changeGroup(() -> group.startAlone("second"));
-            assertThrows(IOException.class, () -> group.changeGroup(() -> group.startAlone("third")));
+            group.runGroupMoveWithNewId(() -> group.startAlone("second"));
+            assertThrows(IOException.class, () -> group.runGroupMoveWithNewId(() -> group.startAlone("third")));
             assertTrue(group.selfAsPeer().belongsTo("second"));
             Await.until("it leads", group::isLeader);
-            group.move(group::catchUp); // the recovery of the log keeps the id
+            group.runGroupMove(group::catchUp); // the recovery of the log keeps the id
         }
     }
 
@@ -201,7 +201,7 @@ class ControlGroupTest {
             var group = member.group;
             Await.until("it leads", group::isLeader);
 
-            group.move(() -> {
+            group.runGroupMove(() -> {
                 group.suspend();
                 group.resume();
                 Await.until("it is elected", () -> group.leaderAddress().isPresent());
@@ -243,7 +243,7 @@ class ControlGroupTest {
 
     @Test
     @Needs(TIME)
-    void followerWithAnOlderLogMakesTheOtherFollowerTheCandidate() throws Exception {
+    void followerWithTheNewerLogBecomesTheCandidate() throws Exception {
         int port = Ports.take(3);
         var members = IntStream.range(port, port + 3)
                 .mapToObj(each -> new HostAndPort("127.0.0.1", each))
@@ -273,7 +273,7 @@ class ControlGroupTest {
     @Tag("slow")
     void damageIsFoundInEachFile() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
-            member.group.propose(joining("a"));
+            member.group.commitAndAwaitApplied(joining("a"));
         }
         var home = directory.resolve("sentinel-" + SELF.port());
         Callable<Optional<Path>> check =
@@ -304,10 +304,10 @@ class ControlGroupTest {
 
     @Test
     @Tag("slow")
-    void memberKeepsItsLogAfterAFullDiskHasEmptiedItsListOfMembers() throws Exception {
+    void memberKeepsItsLogIfAFullDiskEmptiesItsMembersFile() throws Exception {
         RaftDirectory files;
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
-            member.group.propose(joining("a"));
+            member.group.commitAndAwaitApplied(joining("a"));
             files = member.group.directory();
         }
         Files.write(files.groupDirectory().resolve("current/raft-meta.conf"), new byte[0]);
@@ -323,7 +323,7 @@ class ControlGroupTest {
     void memberStartsAfterACrashInTheInstallationOfASnapshot() throws Exception {
         RaftDirectory files;
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
-            member.group.propose(joining("a"));
+            member.group.commitAndAwaitApplied(joining("a"));
             files = member.group.directory();
         }
         Files.move(files.groupDirectory().resolve("sm"), files.groupDirectory().resolve("sm.tmp20270101-000000_000"));
@@ -338,7 +338,7 @@ class ControlGroupTest {
     /// If Ratis cannot write a vote, it still renames the empty temporary file.
     @Test
     @Needs(TIME)
-    void memberContinuesAfterAFullDiskHasEmptiedItsVote() throws Exception {
+    void memberContinuesIfAFullDiskEmptiesItsVoteFile() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
             Await.until("it leads", group::isLeader);
@@ -359,7 +359,7 @@ class ControlGroupTest {
     void memberDoesNotResumeWithoutItsLog() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            group.propose(joining("first"));
+            group.commitAndAwaitApplied(joining("first"));
             var log = group.directory().groupDirectory();
 
             synchronized (group) { // keeps the periodic check from resuming it first
@@ -380,7 +380,7 @@ class ControlGroupTest {
     void memberDoesNotResumeWithoutItsMembersOrItsSnapshot(String ending) throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            group.propose(joining("first"));
+            group.commitAndAwaitApplied(joining("first"));
 
             synchronized (group) { // keeps the periodic check from resuming it first
                 group.suspend();
@@ -398,7 +398,7 @@ class ControlGroupTest {
                 group.resume();
             }
 
-            assertTrue(group.propose(joining("second")).getAccepted());
+            assertTrue(group.commitAndAwaitApplied(joining("second")).getAccepted());
         }
     }
 
@@ -433,16 +433,16 @@ class ControlGroupTest {
         try (var disk = new SmallDisk(directory, 1);
                 var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
-            group.propose(joining("first"));
+            group.commitAndAwaitApplied(joining("first"));
             assertThrows(IOException.class, () -> Files.write(directory.resolve("other"), new byte[2 << 20]));
             var large = ControlEntry.newBuilder().setPart("x".repeat(200_000));
-            assertThrows(IOException.class, () -> group.propose(large));
+            assertThrows(IOException.class, () -> group.commitAndAwaitApplied(large));
             assertFalse(group.isRemoved());
             assertEquals(1, group.state().sentinels().size());
 
             disk.resize(16);
             Await.until("a commit", () -> {
-                group.propose(joining("second"));
+                group.commitAndAwaitApplied(joining("second"));
                 return group.state().sentinels().getFirst().getId().equals("second");
             });
         }
@@ -453,11 +453,13 @@ class ControlGroupTest {
     void entryThatIsLargerThanASegmentSurvivesARestart() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var large = ControlEntry.newBuilder().setPart("x".repeat(400_000));
-            assertTrue(member.group.propose(large).getAccepted());
-            assertFalse(member.group.propose(large.setPart("x".repeat(600_000))).getAccepted());
+            assertTrue(member.group.commitAndAwaitApplied(large).getAccepted());
+            assertFalse(member.group
+                    .commitAndAwaitApplied(large.setPart("x".repeat(600_000)))
+                    .getAccepted());
         }
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
-            assertTrue(member.group.propose(joining("a")).getAccepted());
+            assertTrue(member.group.commitAndAwaitApplied(joining("a")).getAccepted());
         }
     }
 
@@ -465,7 +467,7 @@ class ControlGroupTest {
     @Needs(TIME)
     void newMemberTakesTheSnapshotOfTheLeader() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
-            member.group.propose(joining("a"));
+            member.group.commitAndAwaitApplied(joining("a"));
         }
         var other = new HostAndPort("127.0.0.1", Ports.take());
         try (var leader = new TestMember(directory, SELF, List.of(SELF));
@@ -478,17 +480,17 @@ class ControlGroupTest {
     }
 
     @Test
-    void removedSentinelOfANodeCannotListItselfAgain() throws Exception {
+    void removedEmbeddedSentinelCannotAddItselfAgain() throws Exception {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
             Await.until("it leads", group::isLeader);
             var entry = SentinelEntry.newBuilder().setInNode(true).setHost(SELF.host());
 
-            group.propose(ControlEntry.newBuilder()
+            group.commitAndAwaitApplied(ControlEntry.newBuilder()
                     .setJoin(entry.setId("removed while the member joins").setPort(2)));
-            group.propose(
+            group.commitAndAwaitApplied(
                     ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(SELF.port())));
-            group.propose(
+            group.commitAndAwaitApplied(
                     ControlEntry.newBuilder().setJoin(entry.setId("removed").setPort(1)));
 
             assertEquals(
@@ -496,7 +498,7 @@ class ControlGroupTest {
                     group.state().sentinels().stream().map(SentinelEntry::getId).toList());
 
             group.setSelfAddress(new HostAndPort(SELF.host(), 3));
-            group.propose(
+            group.commitAndAwaitApplied(
                     ControlEntry.newBuilder().setJoin(entry.setId("member").setPort(3)));
             assertEquals(List.of(entry.build()), group.state().sentinels(), "a member may change its address");
         }

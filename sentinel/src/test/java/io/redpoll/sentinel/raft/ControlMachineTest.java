@@ -31,7 +31,7 @@ class ControlMachineTest {
 
     /// If a snapshot claimed to include the change, the updated sentinel would never apply it.
     @Test
-    void nothingAfterAChangeOfANewerVersionCountsAsApplied() {
+    void applyingStopsAtAnEntryOfANewerVersion() {
         var sentinel = SentinelEntry.newBuilder().setId("s").setHost("h").setPort(1);
         apply(1, ControlEntry.newBuilder().setJoin(sentinel).build().toByteArray());
         byte[] field99 = {(byte) 0x98, 6, 1};

@@ -41,11 +41,11 @@ class FailedMoveTest {
                 var discovery = new GroupDiscovery(
                         () -> entry, true, List.of(), member.group, channels, new TlsContext(), events)) {
             var group = member.group;
-            group.propose(monitor("before"));
+            group.commitAndAwaitApplied(monitor("before"));
             failHalfWay(group);
 
-            discovery.run();
-            group.propose(monitor("after"));
+            discovery.surveyAndMoveToBetterGroup();
+            group.commitAndAwaitApplied(monitor("after"));
 
             assertEquals(Set.of("before", "after"), masters(group));
         }
@@ -56,7 +56,7 @@ class FailedMoveTest {
     void recoveryOfTheNewLogDropsNoMasters(@TempDir Path directory) throws Exception {
         try (var member = new TestMember(directory, self, List.of(self))) {
             var group = member.group;
-            group.propose(monitor("before"));
+            group.commitAndAwaitApplied(monitor("before"));
             failHalfWay(group);
             group.suspend();
             group.resume();
@@ -71,7 +71,7 @@ class FailedMoveTest {
     private void failHalfWay(ControlGroup group) {
         assertThrows(
                 IOException.class,
-                () -> group.changeGroup(() -> {
+                () -> group.runGroupMoveWithNewId(() -> {
                     group.startAlone(entry.getId());
                     throw new IOException("the masters are not in the new log");
                 }));

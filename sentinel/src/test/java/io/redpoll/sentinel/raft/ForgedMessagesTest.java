@@ -181,7 +181,7 @@ class ForgedMessagesTest {
     }
 
     @Test
-    void listsOfMembersCountEvenIfTheirAppendFails() throws Exception {
+    void memberListsAreChargedEvenIfTheirAppendFails() throws Exception {
         var real = member.group.division().getRaftServer();
         var follower = admission((RaftServer) Proxy.newProxyInstance(
                 RaftServer.class.getClassLoader(), new Class<?>[] {RaftServer.class}, (_, method, arguments) -> {
@@ -222,20 +222,20 @@ class ForgedMessagesTest {
     @Test
     void formerAndNewMembersMustFitTheHeap() {
         var change = members();
-        for (int i = 0; i < StateLimits.PROCESS.membersMax(); i++) {
+        for (int i = 0; i < StateLimits.PROCESS_WIDE.membersMax(); i++) {
             change.getConfigurationEntryBuilder()
-                    .addOldPeers(new Peer("p" + i, leader).toRaft().getRaftPeerProto());
+                    .addOldPeers(new Peer("p" + i, leader).toRaftPeer().getRaftPeerProto());
         }
 
         assertRefused("heap", () -> append(0, change, 0));
     }
 
     @Test
-    void ownElectionsAreLimited() throws IOException {
+    void memberLimitsHowOftenItBecomesACandidate() throws IOException {
         var service = new RaftService(member.group.division().getRaftServer(), ControlState::empty, peer -> peer);
 
         assertRefused("too many elections", () -> {
-            for (long term = 1; term < StateLimits.PROCESS.heapBytes() >> 10; term++) {
+            for (long term = 1; term < StateLimits.PROCESS_WIDE.heapBytes() >> 10; term++) {
                 service.admitCandidacy(term);
             }
         });
@@ -246,11 +246,11 @@ class ForgedMessagesTest {
     void memberWithManyListsOfMembersIsRestarted() throws IOException {
         var machine = member.group.division().getStateMachine();
         var list = members().getConfigurationEntry();
-        for (long i = 0; i < StateLimits.PROCESS.heapBytes() >> 11; i++) {
+        for (long i = 0; i < StateLimits.PROCESS_WIDE.heapBytes() >> 11; i++) {
             machine.event().notifyConfigurationChanged(1, i, list);
         }
 
-        Await.until("the restart", () -> member.group.isStateStale() && !member.group.retainsMuchHeap());
+        Await.until("the restart", () -> member.group.isStateStale() && !member.group.needsRestartToFreeHeap());
     }
 
     /// The snapshot and the log name different members for the same index.
@@ -259,7 +259,7 @@ class ForgedMessagesTest {
         var other = members();
         other.getConfigurationEntryBuilder()
                 .removePeers(0)
-                .addPeers(new Peer("other", leader).toRaft().getRaftPeerProto());
+                .addPeers(new Peer("other", leader).toRaftPeer().getRaftPeerProto());
         install(UUID.randomUUID().toString(), new byte[0], members().setIndex(10), 1);
         append(10, other, 9);
         member.group.suspend();
@@ -271,7 +271,7 @@ class ForgedMessagesTest {
 
     /// The log keeps entries after the snapshot, from an earlier term than the snapshot's.
     @Test
-    void entryFromBeforeTheTermOfASnapshotDoesNotStopTheMember() throws Exception {
+    void entryOlderThanTheSnapshotTermDoesNotStopTheMember() throws Exception {
         for (int i = 0; i <= 10; i++) {
             append(i, change(GroupClient.noOpEntry()), -1);
         }
@@ -323,7 +323,7 @@ class ForgedMessagesTest {
     /// Without a snapshot, the next start, or a follower that is behind, would need the heap for all of them.
     @Test
     @Rotates
-    void fewLargeEntriesCauseASnapshot() throws Exception {
+    void aFewLargeEntriesTriggerASnapshot() throws Exception {
         int entryBytes = 500 << 10;
         var entry = ControlEntry.newBuilder().setPart("x".repeat(entryBytes));
         long count = LogCompaction.SNAPSHOT_THRESHOLD_BYTES / entryBytes + 1;
@@ -338,14 +338,14 @@ class ForgedMessagesTest {
     }
 
     @Test
-    void entriesThatASnapshotSkipsCountTowardsARestart() throws Exception {
+    void entriesSkippedByASnapshotCountAsRetainedHeap() throws Exception {
         int entryBytes = 200 << 10;
         append(0, change(ControlEntry.newBuilder().setPart("x".repeat(entryBytes))), -1);
 
         install(UUID.randomUUID().toString(), new byte[0]);
 
         var machine = (ControlMachine) member.group.division().getStateMachine();
-        assertTrue(machine.retainedBytes() > entryBytes);
+        assertTrue(machine.retainedHeapBytes() > entryBytes);
     }
 
     private static void assertRefused(String reason, Executable request) {
@@ -402,8 +402,8 @@ class ForgedMessagesTest {
     private LogEntryProto.Builder members() {
         return LogEntryProto.newBuilder()
                 .setConfigurationEntry(RaftConfigurationProto.newBuilder()
-                        .addPeers(Peer.founder(leader).toRaft().getRaftPeerProto())
-                        .addPeers(Peer.founder(self).toRaft().getRaftPeerProto()));
+                        .addPeers(Peer.founder(leader).toRaftPeer().getRaftPeerProto())
+                        .addPeers(Peer.founder(self).toRaftPeer().getRaftPeerProto()));
     }
 
     private static LogEntryProto.Builder change(ControlEntry.Builder entry) {

@@ -82,7 +82,7 @@ class GroupClientTest {
             var refusal = RaftClientReply.newBuilder()
                     .setClientId(ClientId.randomId())
                     .setServerId(self)
-                    .setException(new NotLeaderException(self, leader.toRaft(), List.of()))
+                    .setException(new NotLeaderException(self, leader.toRaftPeer(), List.of()))
                     .build();
             reply = RaftReply.newBuilder()
                     .setReply(RaftTransport.serialize(ClientProtoUtils.toRaftClientReplyProto(refusal)))

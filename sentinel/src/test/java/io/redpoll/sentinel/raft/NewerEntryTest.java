@@ -40,8 +40,8 @@ class NewerEntryTest {
         try (var member = new TestMember(directory, SELF, List.of(SELF))) {
             var group = member.group;
             Await.until("it leads", group::isLeader);
-            assertTrue(group.propose(join).getAccepted());
-            var refusal = group.propose(entry.clone());
+            assertTrue(group.commitAndAwaitApplied(join).getAccepted());
+            var refusal = group.commitAndAwaitApplied(entry.clone());
             assertFalse(refusal.getAccepted());
             assertEquals(
                     "this version does not know a change of a newer one: ControlEntry with field 99."
@@ -49,7 +49,9 @@ class NewerEntryTest {
                     refusal.getReason());
             try (var client = new GroupClient(new RaftTransport(member::channel, 1_000))) {
                 client.submit(List.of(Peer.founder(SELF)), entry);
-                assertTrue(group.propose(join).getAccepted(), "the leader keeps such an entry out of the log");
+                assertTrue(
+                        group.commitAndAwaitApplied(join).getAccepted(),
+                        "the leader keeps such an entry out of the log");
 
                 // A newer leader would let it in.
                 var server = group.division().getRaftServer();

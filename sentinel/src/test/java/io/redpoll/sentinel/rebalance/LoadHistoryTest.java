@@ -36,7 +36,7 @@ class LoadHistoryTest {
                 .addAllKeys(figures)
                 .addAllBytes(figures)
                 .build();
-        return history.add(Map.of(master, LoadHistory.Report.of(shard, reply)), isQuiet)
+        return history.addReports(Map.of(master, LoadHistory.Report.of(shard, reply)), isQuiet)
                 .processorShare(SLOT);
     }
 
@@ -79,6 +79,6 @@ class LoadHistoryTest {
         var reply = SlotLoadsReply.newBuilder().addAllKeys(figures).addAllBytes(figures);
         var report = LoadHistory.Report.of(shard, reply.build());
         assertEquals(1, report.ownLoads().getBytesCount());
-        assertEquals(SLOT, history.add(Map.of(master, report), true).byteCounts()[SLOT]);
+        assertEquals(SLOT, history.addReports(Map.of(master, report), true).byteCounts()[SLOT]);
     }
 }

@@ -63,7 +63,7 @@ class RebalancePolicyTest {
         for (int i = 0; i < looks; i++) {
             var plan = look();
             if (!plan.steps().isEmpty()) {
-                for (var step : policy.begin(plan, loads.byteCounts(), nowNs)) {
+                for (var step : policy.startNextBatch(plan, loads.byteCounts(), nowNs)) {
                     slots.get(indexOf(step.source())).clear(step.slot());
                     slots.get(indexOf(step.target())).set(step.slot());
                     var lastNs = movedAtNs.put(step.slot(), nowNs);
@@ -98,7 +98,7 @@ class RebalancePolicyTest {
     }
 
     /// A factor from 1 to 126, mostly small. It has a limit, because no plan can balance a slot that alone is
-    /// heavier than a shard should be: see [#aSlotWithMostOfTheLoadStays()].
+    /// heavier than a shard should be: see [#aSlotWithMostOfTheLoadIsNotMoved()].
     private static double skewed(Random random) {
         return 1 / Math.pow(random.nextDouble(0.001, 1), 0.7);
     }
@@ -139,14 +139,14 @@ class RebalancePolicyTest {
         slots.add(new BitSet());
         assertFalse(run(1));
         assertTrue(run(1));
-        assertEquals(RebalancePolicy.BATCH_SLOTS, moved);
+        assertEquals(RebalancePolicy.BATCH_SLOTS_MAX, moved);
         run(100);
         assertEquals(HashSlot.COUNT / 4.0, slots.get(3).cardinality(), HashSlot.COUNT / 4.0 * 0.06);
     }
 
     /// Between CLUSTER MEET and CLUSTER REPLICATE, a new replica is the master of a shard of its own.
     @Test
-    void aNewReplicaGetsNoSlotsWhileOthersMove() {
+    void aNewReplicaGetsNoSlotsDuringARebalance() {
         split(3);
         loads.set(0, 1000, 1000, 0.2);
         loads.set(1, 1000, 1000, 0.2);
@@ -182,7 +182,7 @@ class RebalancePolicyTest {
     /// Moving the slot would make another shard as busy as its current shard.
     @Test
     @Rotates
-    void aSlotWithMostOfTheLoadStays() {
+    void aSlotWithMostOfTheLoadIsNotMoved() {
         split(3);
         loads.set(7, 10_000_000, 10_000_000_000L, 0.9);
         run(200);
@@ -211,8 +211,8 @@ class RebalancePolicyTest {
         slots.add(new BitSet());
         look();
 
-        var failed = policy.begin(look(), loads.byteCounts(), nowNs);
-        var next = policy.begin(look(), loads.byteCounts(), nowNs);
+        var failed = policy.startNextBatch(look(), loads.byteCounts(), nowNs);
+        var next = policy.startNextBatch(look(), loads.byteCounts(), nowNs);
 
         assertTrue(Collections.disjoint(failed, next));
     }
@@ -227,10 +227,10 @@ class RebalancePolicyTest {
         look();
         var plan = look();
 
-        assertEquals(plan, RebalancePolicy.stepsThatFit(plan, loads.byteCounts(), Map.of("master-0", 0L)));
+        assertEquals(plan, RebalancePolicy.stepsThatFitInMemory(plan, loads.byteCounts(), Map.of("master-0", 0L)));
         assertEquals(
                 plan.steps().subList(0, 10),
-                RebalancePolicy.stepsThatFit(plan, loads.byteCounts(), Map.of("master-1", 10_500L))
+                RebalancePolicy.stepsThatFitInMemory(plan, loads.byteCounts(), Map.of("master-1", 10_500L))
                         .steps());
     }
 }

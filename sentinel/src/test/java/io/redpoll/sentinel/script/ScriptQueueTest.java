@@ -35,9 +35,9 @@ class ScriptQueueTest {
             assertEquals(
                     List.of("-script-error /bin/sh 0 1", "-script-error /bin/sh 0 3", "-script-error missing 0 2"),
                     told.stream().sorted().toList());
-            assertEquals(ScriptQueue.RUNS_MAX, Files.size(directory.resolve("retried")));
+            assertEquals(ScriptQueue.ATTEMPTS_MAX, Files.size(directory.resolve("retried")));
             assertEquals(1, Files.size(directory.resolve("once")));
-            assertEquals(List.of(), queue.pending());
+            assertEquals(List.of(), queue.pendingScripts());
         }
     }
 
@@ -47,8 +47,9 @@ class ScriptQueueTest {
             queue.add(shell("exec sleep 600"));
             Await.until(
                     "it waits for its second run",
-                    () -> queue.pending().stream().anyMatch(script -> script.runCount() == 1 && !script.isRunning()));
-            assertTrue(queue.pending().getFirst().runOrWaitMs() > LONG.toMillis() / 2);
+                    () -> queue.pendingScripts().stream()
+                            .anyMatch(script -> script.runCount() == 1 && !script.isRunning()));
+            assertTrue(queue.pendingScripts().getFirst().runOrWaitMs() > LONG.toMillis() / 2);
             assertTrue(told.getFirst().startsWith("-script-timeout /bin/sh "), told.toString());
         }
     }
@@ -57,22 +58,22 @@ class ScriptQueueTest {
     void fullQueueDropsTheOldestWaitingScript() {
         List<ScriptQueue.Pending> pending;
         try (var queue = queue(LONG, LONG)) {
-            for (int i = 0; i < ScriptQueue.RUNNING_MAX; i++) {
+            for (int i = 0; i < ScriptQueue.RUNNING_SCRIPTS_MAX; i++) {
                 queue.add(shell("exec sleep 600"));
             }
-            Await.until("they run", () -> queue.pending().stream().allMatch(script -> script.pid() != 0));
-            for (int i = 0; i < ScriptQueue.QUEUED_MAX; i++) {
+            Await.until("they run", () -> queue.pendingScripts().stream().allMatch(script -> script.pid() != 0));
+            for (int i = 0; i < ScriptQueue.QUEUED_SCRIPTS_MAX; i++) {
                 queue.add(List.of("script-" + i));
             }
-            pending = queue.pending();
+            pending = queue.pendingScripts();
         }
         var running = pending.stream().filter(ScriptQueue.Pending::isRunning).toList();
         running.forEach(script -> ProcessHandle.of(script.pid()).ifPresent(ProcessHandle::destroyForcibly));
-        assertEquals(ScriptQueue.RUNNING_MAX, running.size());
-        assertEquals(ScriptQueue.QUEUED_MAX, pending.size());
+        assertEquals(ScriptQueue.RUNNING_SCRIPTS_MAX, running.size());
+        assertEquals(ScriptQueue.QUEUED_SCRIPTS_MAX, pending.size());
         assertEquals(
-                List.of("script-" + ScriptQueue.RUNNING_MAX),
-                pending.get(ScriptQueue.RUNNING_MAX).arguments());
+                List.of("script-" + ScriptQueue.RUNNING_SCRIPTS_MAX),
+                pending.get(ScriptQueue.RUNNING_SCRIPTS_MAX).arguments());
     }
 
     private ScriptQueue queue(Duration runTimeMax, Duration firstRetry) {

@@ -103,7 +103,7 @@ class ControlStateTest {
     }
 
     @Test
-    void oneEntryMarksSeveralNodes() {
+    void oneEntryMarksSeveralNodesAsFailing() {
         create();
         accept(ControlEntry.newBuilder()
                 .setMark(MarkNode.newBuilder()
@@ -236,7 +236,7 @@ class ControlStateTest {
     }
 
     @Test
-    void newNodeAtTheAddressOfANodeThatIsDownTakesItsPlace() {
+    void newNodeReplacesADownNodeAtTheSameAddress() {
         create();
         refuse("node " + id(9) + " does not belong to this cluster", admit(9, 7002));
         accept(mark(3));
@@ -270,7 +270,7 @@ class ControlStateTest {
     }
 
     @Test
-    void replacedNodeThatComesBackElsewhereIsAReplicaAgainUnlessItWasForgotten() {
+    void replacedNodeReturnsAsAReplicaUnlessItWasForgotten() {
         create();
         accept(mark(3));
         accept(admit(9, 7002));
@@ -328,7 +328,7 @@ class ControlStateTest {
     }
 
     @Test
-    void nodeTimeoutOfTheMasterAppliesUnlessTheSentinelsHaveATimeout() {
+    void masterNodeTimeoutAppliesUnlessSentinelsOverrideIt() {
         create();
         assertEquals(2_000, downAfterMs("shard-1"));
         var master = state.shard("shard-1").orElseThrow().master();
@@ -338,7 +338,7 @@ class ControlStateTest {
         assertEquals(2_000, downAfterMs("shard-2"));
         accept(ControlEntry.newBuilder()
                 .setConfigure(Configure.newBuilder()
-                        .setName(ControlState.EVERY_SHARD)
+                        .setName(ControlState.ALL_SHARDS_NAME)
                         .setSettings(Settings.newBuilder().setDownAfterMs(700))));
         assertEquals(700, downAfterMs("shard-1"));
     }
@@ -348,10 +348,10 @@ class ControlStateTest {
     }
 
     @Test
-    void crashDetectionIsSetForAllMastersAtOnceUnlessAMasterHasItsOwn() {
+    void globalCrashDetectionAppliesUnlessAMasterOverridesIt() {
         accept(ControlEntry.newBuilder().setMonitor(monitor("mymaster", 6379)));
         assertTrue(shard().directives().detectsCrashes());
-        accept(crashDetection(ControlState.EVERY_SHARD, Settings.Choice.NO));
+        accept(crashDetection(ControlState.ALL_SHARDS_NAME, Settings.Choice.NO));
         assertFalse(shard().directives().detectsCrashes());
         accept(crashDetection("mymaster", Settings.Choice.YES));
         assertTrue(shard().directives().detectsCrashes());

@@ -44,7 +44,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void bothSidesBeginTheSameMove() {
+    void sourceAndTargetBeginTheSameMove() {
         accept(move(1, 2));
         long version = state.map().getVersion();
         accept(move(1, 2));
@@ -56,7 +56,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void movesStayInOrder() {
+    void movesAreSortedBySlot() {
         for (int slot : List.of(300, 100, 200)) {
             accept(move(1, 2).setSlot(slot));
         }
@@ -93,7 +93,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void theSlotStaysIfItsOwnerMayHaveKeysAgain() {
+    void slotKeepsItsOwnerIfTheOwnerMayHaveKeysAgain() {
         var again = "The owner of hash slot 100 may have keys in it again, try again";
         refuse(again, change(Action.OWN).setTargetId(id(2)).setEmptyInEpoch(1));
         accept(move(1, 2));
@@ -120,7 +120,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void aMoveSurvivesAFailoverOfBothSides() {
+    void aMoveSurvivesAFailoverOfSourceAndTarget() {
         accept(move(1, 2));
         var moves = state.map().getMovesList();
         appoint(4, 2, 1);
@@ -149,7 +149,7 @@ class SlotChangeTest {
     }
 
     @Test
-    void slotsChangeTheirOwnerAtOnce() {
+    void transferredSlotsChangeOwnerTogetherOnCommit() {
         accept(begin(2, range(0, 99)));
         assertEquals("0-8191", SlotRanges.format(shard(0).getSlotsList()), "until then the source serves them");
         refuse(

@@ -74,12 +74,12 @@ class StateLimitsTest {
     }
 
     @Test
-    void idsOfAShardStillFitTheRequestThatPromotesANode() {
+    void shardIdsStillFitInThePromotionRequest() {
         int replicas = 100;
         while (!learnsLongIds(0, replicas)) {
             replicas--;
         }
-        var ids = state.shard("m0").orElseThrow().agreeRequest().getNodesList();
+        var ids = state.shard("m0").orElseThrow().voterAgreementRequest().getNodesList();
         var request = LeadRequest.newBuilder().addAllNodes(ids);
         request.getLeaseTermsBuilder().addAllSuccessors(ids);
 
@@ -98,7 +98,7 @@ class StateLimitsTest {
         }
         var entry = ControlEntry.newBuilder().setLearn(master).build();
         var monitoring = state.apply(monitor(number).build()).state();
-        if (LARGE.leaderRefusal(monitoring, entry).isPresent()) {
+        if (LARGE.leaderRefusalReason(monitoring, entry).isPresent()) {
             return false;
         }
         state = monitoring.apply(entry).state();
@@ -106,7 +106,7 @@ class StateLimitsTest {
     }
 
     @Test
-    void mastersWithLongNamesStillFitTheReplyAboutTheGroup() {
+    void mastersWithLongNamesStillFitInTheGroupReply() {
         var text = "€".repeat(500);
         fill(i -> {
             var entry = monitor(i);
@@ -139,9 +139,9 @@ class StateLimitsTest {
         twoTargets.getMapBuilder().addMovesBuilder().setSlot(7);
 
         var refusal = Optional.of("the map has more than 16384 slots");
-        assertEquals(Optional.empty(), SMALL.followerRefusal(state.snapshot(), valid.build()));
-        assertEquals(refusal, SMALL.followerRefusal(state.snapshot(), twoOwners.build()));
-        assertEquals(refusal, SMALL.followerRefusal(state.snapshot(), twoTargets.build()));
+        assertEquals(Optional.empty(), SMALL.followerRefusalReason(state.snapshot(), valid.build()));
+        assertEquals(refusal, SMALL.followerRefusalReason(state.snapshot(), twoOwners.build()));
+        assertEquals(refusal, SMALL.followerRefusalReason(state.snapshot(), twoTargets.build()));
     }
 
     @Test
@@ -172,13 +172,13 @@ class StateLimitsTest {
                 forged -> forged.getMonitoredBuilder(0).getShardBuilder().addReplicas("d"),
                 forged -> forged.getMonitoredBuilder(0).getShardBuilder().addLeavingBuilder());
 
-        assertEquals(Optional.empty(), SMALL.followerRefusal(state.snapshot(), valid.build()));
+        assertEquals(Optional.empty(), SMALL.followerRefusalReason(state.snapshot(), valid.build()));
         for (var forgery : forgeries) {
             var forged = valid.build().toBuilder();
             forgery.accept(forged);
             assertEquals(
                     Optional.of("the state would contradict itself"),
-                    SMALL.followerRefusal(state.snapshot(), forged.build()));
+                    SMALL.followerRefusalReason(state.snapshot(), forged.build()));
         }
     }
 
@@ -193,7 +193,7 @@ class StateLimitsTest {
 
         assertEquals(
                 Optional.of("the entry of a master is too large"),
-                SMALL.leaderRefusal(
+                SMALL.leaderRefusalReason(
                         state, ControlEntry.newBuilder().setMerge(merge).build()));
     }
 
@@ -212,7 +212,7 @@ class StateLimitsTest {
     }
 
     @Test
-    void thousandNodesFitTheDefaultHeapAndMayMoveWithASmallerOne() {
+    void thousandNodesFitDefaultHeapAndAddressChangesAreNotRefused() {
         var create = CreateCluster.newBuilder();
         for (int i = 0; i < 1_000; i++) {
             create.addShards(NewShard.newBuilder().setMaster(node(i)));
@@ -220,11 +220,12 @@ class StateLimitsTest {
         var entry = ControlEntry.newBuilder()
                 .setProposal(Proposal.newBuilder().setCreate(create))
                 .build();
-        assertTrue(SMALL.leaderRefusal(state, entry).isPresent());
-        assertEquals(Optional.empty(), new StateLimits(140 << 20).leaderRefusal(state, entry));
+        assertTrue(SMALL.leaderRefusalReason(state, entry).isPresent());
+        assertEquals(Optional.empty(), new StateLimits(140 << 20).leaderRefusalReason(state, entry));
 
         var move = ControlEntry.newBuilder().setLocate(Locate.newBuilder().setNode(node(0).setHost("other")));
-        assertEquals(Optional.empty(), SMALL.leaderRefusal(state.apply(entry).state(), move.build()));
+        assertEquals(
+                Optional.empty(), SMALL.leaderRefusalReason(state.apply(entry).state(), move.build()));
     }
 
     @Test
@@ -238,7 +239,7 @@ class StateLimitsTest {
                     .state();
         }
         var copy = ControlState.empty();
-        for (var entry : state.mergeEntries()) {
+        for (var entry : state.toMergeEntries()) {
             assertTrue(entry.getSerializedSize() < 64 << 10);
             copy = copy.apply(entry).state();
         }
@@ -306,7 +307,7 @@ class StateLimitsTest {
 
         assertEquals(
                 Optional.of("the nodes would refuse the map: the ID of a master is too long"),
-                SMALL.leaderRefusal(
+                SMALL.leaderRefusalReason(
                         state, ControlEntry.newBuilder().setProposal(adopt).build()));
     }
 
@@ -322,8 +323,8 @@ class StateLimitsTest {
         var entry = ControlEntry.newBuilder().setProposal(adopt).build();
 
         var refusal = Optional.of("the state would contradict itself");
-        assertEquals(refusal, SMALL.leaderRefusal(state, entry));
-        assertEquals(refusal, SMALL.followerRefusal(entry), "on a follower");
+        assertEquals(refusal, SMALL.leaderRefusalReason(state, entry));
+        assertEquals(refusal, SMALL.followerRefusalReason(entry), "on a follower");
     }
 
     @Test
@@ -336,7 +337,8 @@ class StateLimitsTest {
 
         assertEquals(
                 Optional.of("the heap of the sentinels is too small for more nodes"),
-                SMALL.followerRefusal(ControlEntry.newBuilder().setMerge(merge).build()));
+                SMALL.followerRefusalReason(
+                        ControlEntry.newBuilder().setMerge(merge).build()));
     }
 
     @Test
@@ -350,10 +352,10 @@ class StateLimitsTest {
                 .setConfigure(Configure.newBuilder().setName("m").setSettings(settings))
                 .build();
 
-        assertEquals(Optional.empty(), SMALL.leaderRefusal(state, entry));
+        assertEquals(Optional.empty(), SMALL.leaderRefusalReason(state, entry));
         assertEquals(
                 Optional.of("too many settings are unknown to this sentinel"),
-                SMALL.leaderRefusal(state.apply(entry).state(), entry));
+                SMALL.leaderRefusalReason(state.apply(entry).state(), entry));
     }
 
     @Test
@@ -399,7 +401,7 @@ class StateLimitsTest {
         for (int i = 0; i < 100; i++) {
             var entry = entries.apply(i).build();
             assertTrue(StateLimits.addsData(entry));
-            if (SMALL.leaderRefusal(state, entry).isPresent()) {
+            if (SMALL.leaderRefusalReason(state, entry).isPresent()) {
                 return i;
             }
             state = state.apply(entry).state();

@@ -45,9 +45,9 @@ class VoterChangeTest {
     }
 
     @Test
-    void voterLeavesWhenTheMasterIgnoresItAndTheOthersHaveAllWrites() {
+    void voterLeavesOnceMasterStopsCountingItAndOthersHaveAllWrites() {
         accept(forget(2));
-        assertEquals(ids(1, 3), shard().agreeRequest().getNodesList());
+        assertEquals(ids(1, 3), shard().voterAgreementRequest().getNodesList());
         accept(report(1, 1, 2));
         accept(report(1, 2, 3));
         assertVoters(2, 1, 2, 3);
@@ -57,7 +57,7 @@ class VoterChangeTest {
     }
 
     @Test
-    void reportFromBeforeAnotherRemovalACancellationOrAnElectionIsRefused() {
+    void outdatedMasterReportIsRefused() {
         accept(forget(2));
         var first = report(1, 1, 3);
         accept(forget(3));
@@ -76,7 +76,7 @@ class VoterChangeTest {
     }
 
     @Test
-    void electionThatWasCountedByOtherVotersIsRefused() {
+    void electionWithAnOutdatedVoterSetIsRefused() {
         var counted = appoint(2);
         accept(replicate(4, 1));
         accept(report(1, 1, 4));
@@ -100,7 +100,7 @@ class VoterChangeTest {
         accept(replicate(4, 1));
         accept(report(1, 1));
         assertVoters(1, 1);
-        assertEquals(ids(1), shard().agreeRequest().getNodesList());
+        assertEquals(ids(1), shard().voterAgreementRequest().getNodesList());
         accept(report(1, 1, 4));
         assertVoters(1, 1, 4);
     }
@@ -129,7 +129,7 @@ class VoterChangeTest {
         accept(markDown(3));
         accept(forget(2));
         accept(cancel(2));
-        assertEquals(ids(1, 2, 3), shard().agreeRequest().getNodesList());
+        assertEquals(ids(1, 2, 3), shard().voterAgreementRequest().getNodesList());
         accept(forget(2));
         accept(report(1, 1));
         assertVoters(1, 1);
@@ -185,12 +185,12 @@ class VoterChangeTest {
     }
 
     @Test
-    void electionsNeedFewerNodesOnlyWhenMoreHaveAllWrites() {
+    void electionQuorumShrinksOnlyWhenMoreNodesHaveAllWrites() {
         for (int replicas : List.of(2, 0)) {
             accept(report(replicas, 1, 2));
             assertEquals(2, shard().votesNeeded());
             accept(report(replicas, 1, 2, 3));
-            assertEquals(replicas, shard().strictReplicas());
+            assertEquals(replicas, shard().strictReplicaCount());
             accept(report(1, 1, 2, 3));
         }
     }
@@ -198,11 +198,11 @@ class VoterChangeTest {
     @Test
     void masterWithAConflictingVotersVersionGetsAHigherOne() {
         accept(forget(2));
-        accept(shard().agreementEntry(reply(1, 1, 3)
+        accept(shard().voterAgreementEntry(reply(1, 1, 3)
                 .setVotersVersion(70)
                 .setNeedsNewVersion(true)
                 .build()));
-        assertEquals(71, shard().agreeRequest().getVotersVersion());
+        assertEquals(71, shard().voterAgreementRequest().getVotersVersion());
         assertVoters(2, 1, 2, 3);
     }
 
@@ -247,7 +247,7 @@ class VoterChangeTest {
     }
 
     private ControlEntry.Builder report(int strictReplicas, int... holders) {
-        return shard().agreementEntry(reply(strictReplicas, holders).build());
+        return shard().voterAgreementEntry(reply(strictReplicas, holders).build());
     }
 
     private AgreeReply.Builder reply(int strictReplicas, int... holders) {
