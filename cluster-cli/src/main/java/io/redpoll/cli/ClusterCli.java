@@ -87,7 +87,7 @@ public final class ClusterCli {
         line.addSubcommand(new ReshardCommand(terminal));
         line.addSubcommand(new RebalanceCommand(terminal));
         line.addSubcommand(new AdoptCommand(terminal));
-        line.addSubcommand(SentinelsCommand.of(terminal));
+        line.addSubcommand(SentinelsCommand.createCommandLine(terminal));
         line.addSubcommand(new BackupCommand(terminal));
         line.addSubcommand(new RestoreCommand(terminal));
         line.addSubcommand(new ImportCommand(terminal));
@@ -105,7 +105,7 @@ public final class ClusterCli {
             if (!(e instanceof OperatorException)) {
                 throw e;
             }
-            terminal.error(String.valueOf(e.getMessage()));
+            terminal.printError(String.valueOf(e.getMessage()));
             return CommandLine.ExitCode.SOFTWARE;
         });
         if (args.length == 0) {

@@ -122,7 +122,7 @@ class CheckCommandTest {
 
     /// This works because the nodes also have the cluster map.
     @Test
-    void withoutSentinelsTheNodesAreStillShown() throws IOException {
+    void nodesAreStillShownWithoutSentinels() throws IOException {
         cluster.create();
         for (var node : cluster.nodes) {
             node.status = node.status.toBuilder().setMap(cluster.sentinel.map).build();

@@ -50,7 +50,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void infoAlsoAsksASentinel() {
+    void infoAcceptsASentinelAddress() {
         cluster.create();
         assertEquals(0, cluster.run("", "info", cluster.sentinel.address().displayText()));
         assertTrue(cluster.screen.contains("shard-1"), cluster.screen);
@@ -116,7 +116,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void largeKeysAreFoundAlthoughOneIsRefusedAndANodeFails() {
+    void largeKeyScanContinuesAfterARefusedKeyAndAFailedNode() {
         cluster.create();
         var replies = Map.<String, Object>of(
                 "READONLY",
@@ -269,7 +269,7 @@ class ClusterCliTest {
     }
 
     @Test
-    void aSentinelIsRecognizedWithoutACommand() {
+    void sentinelIsRecognizedWithoutARespCommand() {
         cluster.create();
         assertEquals(0, cluster.run("", "info", cluster.sentinel.address().displayText()), () -> cluster.screen);
         assertEquals(Set.of(), cluster.sentinel.commands);

@@ -16,7 +16,7 @@ class CreateCommandTest {
     private final FakeCluster cluster = new FakeCluster();
 
     @Test
-    void createProposesRangesAndReplicasAndWaitsUntilTheyServe() {
+    void createAssignsSlotsAndReplicasAndWaitsUntilNodesServe() {
         assertEquals(
                 0,
                 cluster.run(

@@ -181,7 +181,7 @@ class RebalanceInterruptionTest {
     }
 
     @Test
-    void ifOneMasterFailsTheOthersStop() {
+    void failureOfOneMasterStopsTheOtherMigrations() {
         first.onLook = () -> {
             if (!second.migrations.isEmpty()) {
                 first.end("own", "failed");

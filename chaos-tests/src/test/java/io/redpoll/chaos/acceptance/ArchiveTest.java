@@ -18,7 +18,7 @@ class ArchiveTest {
     private static final Duration LIMIT = Duration.ofMinutes(1);
 
     @Test
-    void hasTheFilesForSystemdAndPrometheus(@TempDir Path directory) throws IOException {
+    void archiveHasTheFilesForSystemdAndPrometheus(@TempDir Path directory) throws IOException {
         try (var archives = Files.newDirectoryStream(DEPLOY.resolve("target"), "redpoll-*.tar.gz")) {
             run(
                     "tar",

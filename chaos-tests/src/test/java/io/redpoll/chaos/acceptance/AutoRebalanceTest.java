@@ -28,7 +28,7 @@ class AutoRebalanceTest {
     private static final long KEYS = 2_000;
 
     @Test
-    void sentinelsAdviseAndThenFillANewShard(LocalServers servers) throws Exception {
+    void sentinelsSuggestMovesAndThenMoveSlotsToANewShard(LocalServers servers) throws Exception {
         var options = List.of("--cluster-enabled", "yes", "--cluster-auto-rebalance", "advise");
         var first = servers.addNode(options);
         var second = servers.addNode(options);

@@ -127,7 +127,7 @@ class BackupTest {
 
     @Test
     @Rotates
-    void aDamagedBackupChangesNothing(LocalServers servers) throws Exception {
+    void restoringADamagedBackupChangesNothing(LocalServers servers) throws Exception {
         var source = cluster(servers, 1);
         create(source);
         var backup = servers.directory().resolve("backup");

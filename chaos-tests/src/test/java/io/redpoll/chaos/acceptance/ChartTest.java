@@ -160,7 +160,7 @@ class ChartTest {
     /// Each node announces the address of its Service.
     @ParameterizedTest
     @CsvSource({"LoadBalancer, 6379, 6379", "NodePort, 30000, 30021"})
-    void clientsOutsideOfKubernetesHaveAServiceForEachNode(String type, int port, int portOfLast) throws IOException {
+    void eachNodeHasAServiceForExternalClients(String type, int port, int portOfLast) throws IOException {
         var service = "cluster.externalAccess.service.";
         var manifests = rendered(
                 "--values",

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @Tag("slow")
 class ClusterSecretTest {
     @Test
-    void withoutTheSecretTheToolOnlyReads(ClusterUnderTest cluster) {
+    void clusterCliCanOnlyReadWithoutTheSecret(ClusterUnderTest cluster) {
         var node = cluster.masters().getFirst().address();
         var info = Programs.cli(Duration.ofMinutes(1), "info", node);
         assertEquals(0, info.code(), info.output());

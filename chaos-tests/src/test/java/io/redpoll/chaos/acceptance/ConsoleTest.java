@@ -212,7 +212,7 @@ class ConsoleTest {
 
     @Test
     @Rotates
-    void usersHaveTheirOwnRights(ClusterUnderTest cluster) throws IOException {
+    void eachUserKeepsTheirOwnPermissions(ClusterUnderTest cluster) throws IOException {
         var rules = "ACL SETUSER reader on >secret ~* +@read +ping +info +cluster|slots +cluster|nodes";
         assertEquals("OK", Wire.ask(cluster.masters().getFirst(), rules.split(" ", -1)));
         open(cluster);
@@ -240,7 +240,7 @@ class ConsoleTest {
     }
 
     @Test
-    void readOnlyOffersNoChanges(ClusterUnderTest cluster) throws IOException {
+    void readOnlyConsoleOffersNoChanges(ClusterUnderTest cluster) throws IOException {
         open(cluster, "--read-only");
         awaitText("The cluster is healthy");
         awaitText("read-only");
@@ -354,7 +354,7 @@ class ConsoleTest {
     }
 
     @Test
-    void aPhoneShowsTheWholeMenu(ClusterUnderTest cluster) throws IOException {
+    void wholeMenuFitsOnAPhoneScreen(ClusterUnderTest cluster) throws IOException {
         open(cluster);
         awaitText("The cluster is healthy");
         browser()

@@ -82,7 +82,7 @@ class FilesOfANodeTest {
     }
 
     @Test
-    void damageIsFound(LocalServers servers) throws Exception {
+    void damagedFilesAreDetected(LocalServers servers) throws Exception {
         var node = servers.startNode(WITH_TIMESTAMPS);
         assertEquals("OK", Wire.ask(node, "SET", "k", "a value to be damaged"));
         assertEquals("OK", Wire.ask(node, "SAVE"));

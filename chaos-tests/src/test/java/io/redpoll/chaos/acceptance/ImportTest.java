@@ -60,7 +60,7 @@ class ImportTest {
     }
 
     @Test
-    void copiesAllDatabasesAndAsksBeforeItReplaces(LocalServers servers) throws Exception {
+    void importCopiesAllDatabasesAndAsksBeforeReplacingKeys(LocalServers servers) throws Exception {
         var target = servers.startNode("--save", "");
         try (var redis = redis(servers);
                 var from = client(redis);

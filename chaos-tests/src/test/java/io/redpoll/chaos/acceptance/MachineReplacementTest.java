@@ -72,7 +72,7 @@ class MachineReplacementTest {
     }
 
     @Test
-    void aClusterOfNewMachinesStillReplacesItsMaster(LocalServers servers) throws Exception {
+    void failoverWorksAfterAllMachinesAreReplaced(LocalServers servers) throws Exception {
         var nodes = create(servers, 3);
         for (int i = 0; i < 3; i++) {
             nodes.add(start(servers));

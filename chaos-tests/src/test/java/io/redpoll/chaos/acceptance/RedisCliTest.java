@@ -28,7 +28,7 @@ class RedisCliTest {
     }
 
     @Test
-    void setsAndGetsAcrossSlots(ClusterUnderTest cluster) {
+    void redisCliSetsAndGetsKeysAcrossSlots(ClusterUnderTest cluster) {
         var node = cluster.nodes().getFirst();
         for (int i = 0; i < 6; i++) {
             var key = "cli:" + i;
@@ -39,7 +39,7 @@ class RedisCliTest {
     }
 
     @Test
-    void readsFromAReplica(ClusterUnderTest cluster) {
+    void redisCliReadsFromAReplica(ClusterUnderTest cluster) {
         var master = cluster.masterOf(12182); // the slot of `foo`
         assertEquals("OK\n", redisCli(master, "set", "foo", "from a replica").output());
         assertEquals("1\n", waited(master));

@@ -176,7 +176,7 @@ class SentinelClientsTest {
     @ParameterizedTest(name = "after a failover: {0}, sentinels without their data: {1}")
     @CsvSource({"false, false", "false, true", "true, true"})
     @Rotates
-    void strictNodesHaveAMasterAfterAllServersWereRestarted(
+    void strictModeShardHasAMasterAfterAllServersRestart(
             boolean isAfterFailover, boolean areSentinelsNew, LocalServers servers) throws Exception {
         var master = start(servers, 1000, "--replication-mode", "strict");
         Await.until("both replicas have a write", WAIT_MAX, () -> isReplicated(master, "1"));
@@ -201,7 +201,7 @@ class SentinelClientsTest {
     /// no replica follows, and could not elect any node.
     @Test
     @Rotates
-    void strictNodesHaveAMasterAfterAnOperatorHasReplacedIt(LocalServers servers) throws Exception {
+    void strictModeShardHasAMasterAfterAnOperatorReplacesIt(LocalServers servers) throws Exception {
         var master = start(servers, 1000, "--replication-mode", "strict");
         Await.until("both replicas have a write", WAIT_MAX, () -> isReplicated(master, "1"));
         var successor = servers.members(Kind.NODE).get(1);

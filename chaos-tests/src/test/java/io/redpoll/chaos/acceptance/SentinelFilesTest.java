@@ -58,7 +58,7 @@ class SentinelFilesTest {
 
     @ParameterizedTest(name = "{0}")
     @MethodSource("scripts")
-    void serversStartAndFailOver(Script script) throws IOException {
+    void commonInstallationsStartAndFailOver(Script script) throws IOException {
         try (var installation = new Installation(script.software + "-" + script.name, 3, Installation.CLIENT_PORTS)) {
             var nodes = hosts(installation.require(script.call("echo $NODES")));
             var sentinels = hosts(installation.require(script.call("echo $SENTINELS")));

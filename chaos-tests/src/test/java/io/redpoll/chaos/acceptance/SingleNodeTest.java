@@ -38,7 +38,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void keepsItsDataAfterACleanShutdown(LocalServers servers) throws Exception {
+    void nodeKeepsItsDataAfterACleanShutdown(LocalServers servers) throws Exception {
         var node = servers.startNode("--appendonly", "yes");
         try (var client = RedisClient.create(node.host(), node.port())) {
             assertEquals("OK", client.set("greeting", "hello"));
@@ -61,7 +61,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void keepsFsyncedWritesAfterAKill(LocalServers servers) throws Exception {
+    void nodeKeepsFsyncedWritesAfterAKill(LocalServers servers) throws Exception {
         var node = servers.startNode("--appendonly", "yes", "--appendfsync", "everysec");
         try (var wire = new Wire(node)) {
             for (int i = 0; i < 1000; i++) {
@@ -78,7 +78,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void keepsNoDataWithoutPersistence(LocalServers servers) throws Exception {
+    void nodeKeepsNoDataWithoutPersistence(LocalServers servers) throws Exception {
         var node = servers.startNode("--save", "");
         assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
         terminate(servers, node);
@@ -88,7 +88,7 @@ class SingleNodeTest {
 
     /// The node saves its data when it shuts down, as Redis does, in which `save` is set by default.
     @Test
-    void savesItsDataOnSigterm(LocalServers servers) throws Exception {
+    void nodeSavesItsDataOnSigterm(LocalServers servers) throws Exception {
         var node = servers.startNode();
         assertEquals("OK", Wire.ask(node, "SET", "k", "v"));
         terminate(servers, node);
@@ -97,7 +97,7 @@ class SingleNodeTest {
     }
 
     @Test
-    void readsAConfigurationFileAndOverridingOptions(LocalServers servers) throws Exception {
+    void commandLineOptionsOverrideTheConfigurationFile(LocalServers servers) throws Exception {
         var node = servers.member(Kind.NODE);
         var file = servers.home(node).resolve("redis.conf");
         Files.writeString(file, """

@@ -60,12 +60,12 @@ class AttackTest {
     }
 
     @Test
-    void smallContainersSurvive() throws Exception {
+    void smallContainersSurviveAttacks() throws Exception {
         attack("256m");
     }
 
     @Test
-    void containersWithTheDefaultHeapSurvive() throws Exception {
+    void containersWithTheDefaultHeapSurviveAttacks() throws Exception {
         attack("1792m");
     }
 

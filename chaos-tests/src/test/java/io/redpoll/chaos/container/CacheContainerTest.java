@@ -37,7 +37,7 @@ class CacheContainerTest {
     private final Random random = new Random(Seed.get());
 
     @Test
-    void isNotKilledAndRefusesNoWrite() throws IOException {
+    void cacheIsNotOomKilledAndRefusesNoWrite() throws IOException {
         try (var master = start();
                 var replica = start("--replicaof", master.host(), "6379");
                 var client = master.client("")) {

@@ -47,7 +47,7 @@ class ChartScriptsTest {
     }
 
     @Test
-    void aNewReleaseHasTheDataOfABackup() throws IOException {
+    void newHelmReleaseRestoresABackup() throws IOException {
         in(BACKUPS, "mkdir 2020-01-01T00-00-00Z 2020-01-02T00-00-00Z unfinished");
         try (var node = node("redpoll").awaitServer(PASSWORD);
                 var client = node.client(PASSWORD)) {

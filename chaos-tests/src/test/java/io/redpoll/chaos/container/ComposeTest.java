@@ -125,7 +125,7 @@ class ComposeTest {
 
     @Test
     @Rotates
-    void aClusterCreatesItselfAndHasItsDataWhenAllContainersAreKilled() throws Exception {
+    void clusterFormsItselfAndKeepsDataAfterAllContainersAreKilled() throws Exception {
         int firstPort = useCluster();
         up();
         try (var client = RedisClusterClient.create(new HostAndPort("127.0.0.1", firstPort))) {
@@ -171,7 +171,7 @@ class ComposeTest {
     /// The file does not determine the order in which containers start.
     @Test
     @Rotates
-    void oneClusterIsCreatedInWhateverOrderContainersStart() throws Exception {
+    void oneClusterIsCreatedRegardlessOfContainerStartOrder() throws Exception {
         useCluster();
         var services = new ArrayList<>(compose("config", "--services").lines().toList());
         for (int i = 0; i < STARTS; i++) {

@@ -116,7 +116,7 @@ class EntryPointTest {
 
     /// A read-only root file system, any user, and a /tmp with noexec, which is Docker's default.
     @Test
-    void aServerWithFewRightsReadsItsPasswordFromAFile() throws Exception {
+    void unprivilegedServerReadsItsPasswordFromAFile() throws Exception {
         var password = Files.writeString(directory.resolve("password"), "secret\n");
         Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
         var options = List.of(

@@ -37,7 +37,7 @@ class FullContainerTest {
 
     @ParameterizedTest
     @MethodSource("limitsMib")
-    void isNotKilledWhenItIsFull(int limitMib) throws Exception {
+    void fullNodeIsNotOomKilled(int limitMib) throws Exception {
         try (var master = start(limitMib)) {
             master.awaitServer("secret");
             int keys = fill(master);
@@ -64,7 +64,7 @@ class FullContainerTest {
 
     /// The raised limit is gone after the restart, so these hashes are loaded as tables, which take more memory.
     @Test
-    void restartsWhenDataNeedsMoreMemoryAfterLoading() throws IOException {
+    void nodeRestartsEvenIfItsDataGrowsOnLoading() throws IOException {
         try (var node = start(256)) {
             String keys;
             try (var client = node.awaitServer("secret").client("secret")) {
@@ -95,7 +95,7 @@ class FullContainerTest {
     /// The first deletion makes seven of eight chunks one byte shorter, so that they fit a smaller size class. If they
     /// moved there, their gaps would take the room that XADD has reserved for its record.
     @Test
-    void isNotKilledIfManyChunksShrink() throws IOException {
+    void nodeIsNotOomKilledIfManyChunksShrink() throws IOException {
         var fill = "local v = ('v'):rep(244) for k = ARGV[1] + 1, ARGV[1] + 50 do for i = 0, 127 do"
                 + " redis.call('XADD', 's', k .. '-*', 'f', (i < 127 or k % 8 == 0) and v or v:sub(19)) end"
                 + " redis.call('XCLAIM', 's', 'g', 'c', 0, k .. '-127', 'FORCE', 'JUSTID') end return 1";
@@ -122,7 +122,7 @@ class FullContainerTest {
 
     /// The byte after the large value doubles each buffer. One event loop closes the clients of the other, too.
     @Test
-    void isNotKilledByManyUnreadRepliesAtOnce() throws IOException {
+    void nodeIsNotOomKilledByManyUnreadReplies() throws IOException {
         try (var node = start(256, "--io-threads", "2");
                 var writer = node.awaitServer("secret").client("secret");
                 var sockets = new Sockets(node.host(), 6379)) {

@@ -17,7 +17,7 @@ class ImageTest {
     private static final long MB = 1_000_000;
 
     @Test
-    void isSmallAndLabelled() {
+    void imageIsSmallAndLabelled() {
         long bytes = Long.parseLong(inspect(".Size"));
         assertTrue(bytes < 300 * MB, bytes / MB + " MB");
         assertEquals("1.2.3 abc", inspect("""
@@ -43,7 +43,7 @@ class ImageTest {
     }
 
     @Test
-    void isHealthyWhenItServesAndSavesItsDataWhenItIsStopped() throws Exception {
+    void containerIsHealthyWhileServingAndSavesDataOnStop() throws Exception {
         try (var container = Container.start(List.of())) {
             Await.until(
                     "healthy",
@@ -64,7 +64,7 @@ class ImageTest {
 
     /// The Helm charts for Redis and Valkey bypass the entry point, and run an exporter in the same pod.
     @Test
-    void aServerStartedWithoutTheEntryPointLeavesPort9121ToAnExporter() {
+    void serverWithoutEntryPointLeavesExporterPortFree() {
         try (var container = Container.start(List.of("--entrypoint", "redis-server"))) {
             container.awaitServer("");
             container.exec("bash", "-c", "! (exec 3<>/dev/tcp/127.0.0.1/9121) 2>/dev/null");

@@ -61,7 +61,7 @@ class AppendCheckerTest {
     }
 
     @Test
-    void theWritersOrderIsKept() {
+    void elementsMustKeepTheOrderOfTheirWriter() {
         violates("a holds 1 behind a later one", "2", "1", "5");
     }
 
@@ -73,7 +73,7 @@ class AppendCheckerTest {
 
     /// Two masters accepted writes to one list, and the writes of the one that lost its role are missing.
     @Test
-    void aSplitHistoryIsFound() {
+    void splitBrainHistoryIsDetected() {
         history.add("a", "6", Outcome.REPLICATED);
         history.add("a", "7", Outcome.REPLICATED);
         violates("a has lost 6, which was replicated", "1", "2", "5", "7");

@@ -40,7 +40,7 @@ class CounterHistoryTest {
     }
 
     @Test
-    void twoMastersThatGiveTheSameReplyAreFound() {
+    void sameReplyFromTwoMastersIsDetected() {
         var first = history.increment();
         history.increment().answered(1);
         first.answered(1);
@@ -48,7 +48,7 @@ class CounterHistoryTest {
     }
 
     @Test
-    void aValueThatIsSeenAndThenGoneIsFound() {
+    void valueThatVanishesAfterAReadIsDetected() {
         history.increment();
         history.read().answered(1);
         history.read().answered(0);

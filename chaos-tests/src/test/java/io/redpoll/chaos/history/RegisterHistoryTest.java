@@ -39,7 +39,7 @@ class RegisterHistoryTest {
     }
 
     @Test
-    void aValueThatIsSeenAndThenGoneIsFound() {
+    void valueThatVanishesAfterAReadIsDetected() {
         write("1");
         var unknown = history.write("k", "2");
         read("2");

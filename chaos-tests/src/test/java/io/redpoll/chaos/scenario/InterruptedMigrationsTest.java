@@ -110,7 +110,7 @@ class InterruptedMigrationsTest {
 
     /// Also covers the steps that this run has not chosen.
     @Test
-    void theMethodOfEachStepExists() {
+    void everyMigrationStepNamesAnExistingMethod() {
         Stream.of(MigrationStep.values()).forEach(MigrationStep::place);
     }
 

@@ -69,7 +69,7 @@ class BrokenRulesTest {
     }
 
     @Test
-    void writesAreAcknowledgedBeforeFsync() {
+    void detectsAcknowledgingWritesBeforeFsync() {
         assertFound(1, new Interference() {
             @Override
             boolean isDeceptive(Path file) {

@@ -233,7 +233,7 @@ final class Faults {
 
     private static boolean hasCopy(Machine machine) {
         var node = machine.process();
-        return node != null && node.isCaughtUp() && node.journal().file().durable() > 0;
+        return node != null && node.hasCompleteCopy() && node.journal().file().durable() > 0;
     }
 
     /// Ends all faults.

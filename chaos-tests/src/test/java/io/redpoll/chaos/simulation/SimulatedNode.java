@@ -148,7 +148,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     private AofLoadResult load(SimulatedDataset into) throws IOException {
         return new AofLoader(CONFIG, machine.disk()).load(new CommandSink() {
             @Override
-            public void command(int db, Slice[] arguments, int count) {
+            public void onCommand(int db, Slice[] arguments, int count) {
                 if (count != 3) {
                     throw new IllegalArgumentException("wrong number of arguments");
                 }
@@ -251,12 +251,12 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public boolean isCaughtUp() {
+    public boolean hasCompleteCopy() {
         return link == null ? caughtUp : link.hasCompleteCopy();
     }
 
     @Override
-    public void setCaughtUp(boolean is) {
+    public void setHasCompleteCopy(boolean is) {
         caughtUp = is;
     }
 
@@ -270,7 +270,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     public void onEpochPromised() {}
 
     @Override
-    public void awaitWrites() {}
+    public void awaitWritesInProgress() {}
 
     @Override
     public void onMasterPeriodEnded(long masterPeriod, String reason) {
@@ -370,7 +370,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
                 .setPosition(EpochTables.endPosition(journal))
                 .setDurableOffset(journal.file().durable())
                 .setMasterId(link == null ? "" : link.master().id())
-                .setCaughtUp(isCaughtUp())
+                .setCaughtUp(hasCompleteCopy())
                 .setLinkUp(isLinked())
                 .setStrictReplicas(isMaster ? agreement.configuredAckCount() : 0)
                 .setStrictWaiting(isMaster && !agreement.isAgreementReached())
@@ -476,7 +476,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     @Nullable
     Feed feed(Hello hello, Connection connection) {
         role.stepDownIfSuperseded(hello);
-        var upstream = upstream();
+        var upstream = replicationChain();
         if (upstream == null) {
             return null;
         }
@@ -514,7 +514,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     }
 
     @Override
-    public @Nullable ReplicationChain upstream() {
+    public @Nullable ReplicationChain replicationChain() {
         return role.isMaster() ? new ReplicationChain(role.masterEpoch(), List.of()) : null;
     }
 
@@ -532,7 +532,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
 
     /// If the node has keys from a damaged file and the master has none, its log asks the operator to decide.
     @Override
-    public boolean allowsReplacement(Master master, String loss) {
+    public boolean allowsDataReplacement(Master master, String loss) {
         if (machine.disk().isDamaged() && journal.epochs().starts().isEmpty() && loss.contains("no common history")) {
             machine.after(this, machine.world.milliseconds(1, 600), machine::restartEmpty);
         }
@@ -548,7 +548,7 @@ final class SimulatedNode implements ShardRole.Effects, Feed.Node, FeedReceiver.
     public void countLostBytes(long bytes) {}
 
     @Override
-    public void awaitDisk() {}
+    public void awaitAofCatchUp() {}
 
     @Override
     public void onLinkUp() {}

@@ -27,7 +27,7 @@ public final class ActivityReader implements AutoCloseable {
 
     /// What the nodes did since their last answer, by node id. Unknown if a node is too slow to answer, was
     /// restarted, or is asked for the first time. Nodes that are down are missing.
-    public Map<String, ActivityStats> read(ClusterView view) {
+    public Map<String, ActivityStats> readActivityByNode(ClusterView view) {
         var activities = new ConcurrentHashMap<String, ActivityStats>();
         var answering = view.map().getNodesList().stream()
                 .filter(node -> view.status(node.getId()) != null)

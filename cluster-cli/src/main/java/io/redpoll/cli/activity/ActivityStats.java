@@ -14,9 +14,9 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
 
     /// The activity of a node that is running, but has not sent its counters in time. All values are NaN, and so is any
     /// sum that includes them.
-    public static final ActivityStats UNKNOWN = unknown();
+    public static final ActivityStats UNKNOWN = createUnknown();
 
-    private static ActivityStats unknown() {
+    private static ActivityStats createUnknown() {
         var values = new EnumMap<Metric, Double>(Metric.class);
         for (var metric : Metric.values()) {
             values.put(metric, Double.NaN);
@@ -33,21 +33,21 @@ public record ActivityStats(Map<Metric, Double> values, Map<String, CommandTime>
         }
         var rates = new Rates(before, after, seconds);
         var values = new EnumMap<Metric, Double>(Metric.class);
-        values.put(Metric.OPERATIONS, rates.of("total_commands_processed"));
+        values.put(Metric.OPERATIONS, rates.perSecond("total_commands_processed"));
         values.put(Metric.MEMORY, after.infoNumber("used_memory"));
         values.put(Metric.MEMORY_LIMIT, after.infoNumber("maxmemory"));
-        values.put(Metric.NETWORK_IN, rates.of("total_net_input_bytes"));
-        values.put(Metric.NETWORK_OUT, rates.of("total_net_output_bytes"));
+        values.put(Metric.NETWORK_IN, rates.perSecond("total_net_input_bytes"));
+        values.put(Metric.NETWORK_OUT, rates.perSecond("total_net_output_bytes"));
         values.put(Metric.CLIENTS, after.infoNumber("connected_clients"));
-        values.put(Metric.EVICTIONS, rates.of("evicted_keys"));
-        values.put(Metric.EXPIRATIONS, rates.of("expired_keys"));
-        values.put(Metric.PROCESSOR, 100 * (rates.of("used_cpu_sys") + rates.of("used_cpu_user")));
+        values.put(Metric.EVICTIONS, rates.perSecond("evicted_keys"));
+        values.put(Metric.EXPIRATIONS, rates.perSecond("expired_keys"));
+        values.put(Metric.PROCESSOR, 100 * (rates.perSecond("used_cpu_sys") + rates.perSecond("used_cpu_user")));
         values.putAll(latencyPercentiles(before, after));
         return new ActivityStats(values, commandTimesBetween(before, after));
     }
 
     private record Rates(Counters before, Counters after, double seconds) {
-        double of(String counter) {
+        double perSecond(String counter) {
             return Math.max(0, after.infoNumber(counter) - before.infoNumber(counter)) / seconds;
         }
     }

@@ -43,23 +43,23 @@ public final class CommandLog {
     /// A command that a node has recorded.
     ///
     /// @param atSeconds when it was recorded, in seconds since 1970
-    /// @param amount its duration in microseconds, or its size in bytes
+    /// @param durationUsOrBytes its duration in microseconds, or its size in bytes
     /// @param command the command with its arguments, which the node has shortened
     public record Entry(
             Reason reason,
             HostAndPort node,
             long atSeconds,
-            long amount,
+            long durationUsOrBytes,
             String command,
-            String client,
+            String clientAddress,
             String clientName) {
         public ObjectNode toJson() {
-            return Json.object()
+            return Json.newObject()
                     .put("node", node.displayText())
                     .put("time", atSeconds)
-                    .put(reason.amountFieldName, amount)
+                    .put(reason.amountFieldName, durationUsOrBytes)
                     .put("command", command)
-                    .put("client", client)
+                    .put("client", clientAddress)
                     .put("clientName", clientName);
         }
     }
@@ -69,7 +69,7 @@ public final class CommandLog {
     /// @param entries the latest first
     public record Found(List<Entry> entries, SilentNodes silentNodes) {
         public ObjectNode toJson() {
-            var root = Json.object();
+            var root = Json.newObject();
             var list = root.putArray("entries");
             entries.forEach(entry -> list.add(entry.toJson()));
             silentNodes.addTo(root);
@@ -82,11 +82,13 @@ public final class CommandLog {
     /// Reads the latest entries from all nodes.
     ///
     /// @throws OperatorException if the user is not allowed to read them
-    public static Found of(ClusterView view, Credentials credentials, int count, Reason... reasons) {
+    public static Found readFromAllNodes(ClusterView view, Credentials credentials, int count, Reason... reasons) {
         var silent = ConcurrentHashMap.<HostAndPort>newKeySet();
         var entries = Parallel.askAll(view.map().getNodesList(), node -> {
                     var address = HostAndPort.of(node);
-                    var found = view.status(node.getId()) == null ? null : of(address, credentials, count, reasons);
+                    var found = view.status(node.getId()) == null
+                            ? null
+                            : readFromNode(address, credentials, count, reasons);
                     if (found == null) {
                         silent.add(address);
                     }
@@ -101,7 +103,8 @@ public final class CommandLog {
     }
 
     /// The entries of one node; null if it does not answer.
-    private static @Nullable List<Entry> of(HostAndPort node, Credentials credentials, int count, Reason... reasons) {
+    private static @Nullable List<Entry> readFromNode(
+            HostAndPort node, Credentials credentials, int count, Reason... reasons) {
         var entries = new ArrayList<Entry>();
         try (var resp = new ServerConnection(node, credentials)) {
             for (var reason : reasons) {

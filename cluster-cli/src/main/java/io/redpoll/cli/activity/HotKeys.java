@@ -31,9 +31,9 @@ public final class HotKeys {
 
     /// The result of a search.
     ///
-    /// @param byTime by processor time, the largest first
-    /// @param byBytes by bytes of requests and replies, the largest first
-    public record Found(List<HotKey> byTime, List<HotKey> byBytes, SilentNodes silentNodes) {}
+    /// @param topKeysByCpuTime by processor time, the largest first
+    /// @param topKeysByBytes by bytes of requests and replies, the largest first
+    public record Found(List<HotKey> topKeysByCpuTime, List<HotKey> topKeysByBytes, SilentNodes silentNodes) {}
 
     private HotKeys() {}
 
@@ -51,19 +51,19 @@ public final class HotKeys {
                 if (view.status(shard.getMaster()) == null) {
                     silent.add(master);
                 } else {
-                    tasks.begin(() -> searchNode(master, credentials, count, time));
+                    tasks.submit(() -> searchNode(master, credentials, count, time));
                 }
             }
             for (var found : tasks.awaitAll(() -> {})) {
-                byTime.addAll(found.byTime);
-                byBytes.addAll(found.byBytes);
+                byTime.addAll(found.topKeysByCpuTime);
+                byBytes.addAll(found.topKeysByBytes);
                 silent.addAll(found.silentNodes.addresses());
             }
         }
-        return new Found(mostExpensive(byTime, count), mostExpensive(byBytes, count), SilentNodes.of(silent));
+        return new Found(mostExpensiveKeys(byTime, count), mostExpensiveKeys(byBytes, count), SilentNodes.of(silent));
     }
 
-    private static List<HotKey> mostExpensive(List<HotKey> keys, int count) {
+    private static List<HotKey> mostExpensiveKeys(List<HotKey> keys, int count) {
         return keys.stream()
                 .sorted(Comparator.comparingLong(HotKey::cost).reversed())
                 .limit(count)
@@ -76,7 +76,7 @@ public final class HotKeys {
                     .formatted(count, Math.max(1, time.toSeconds()), SAMPLE_RATIO);
             callOrThrow(resp, start);
             try {
-                Pause.of(time);
+                Pause.sleep(time);
             } finally {
                 resp.call(List.of("HOTKEYS", "STOP"));
             }

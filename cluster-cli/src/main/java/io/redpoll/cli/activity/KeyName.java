@@ -8,8 +8,8 @@ import java.util.Base64;
 /// The name of a key, for display and for JSON. Keys and values can contain any bytes.
 ///
 /// @param displayText the name for display, see [#displayText(byte[])]
-/// @param id an unambiguous text for use in URLs
-public record KeyName(String displayText, String id) {
+/// @param urlSafeId an unambiguous text for use in URLs
+public record KeyName(String displayText, String urlSafeId) {
     public static KeyName of(byte[] key) {
         return new KeyName(
                 displayText(key), Base64.getUrlEncoder().withoutPadding().encodeToString(key));

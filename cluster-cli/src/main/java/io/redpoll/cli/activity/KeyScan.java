@@ -90,7 +90,7 @@ public final class KeyScan {
                 if (shard.getSlotsCount() > 0) {
                     nodeToScan(view, shard)
                             .ifPresentOrElse(
-                                    source -> tasks.begin(() -> search.scanNode(source)),
+                                    source -> tasks.submit(() -> search.scanNode(source)),
                                     () -> search.silentNodes.add(view.address(shard.getMaster())));
                 }
             }

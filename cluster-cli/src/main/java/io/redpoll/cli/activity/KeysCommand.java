@@ -41,13 +41,13 @@ public final class KeysCommand implements Callable<Integer> {
 
     static final class Kind {
         @Option(names = "--hot", description = "By CPU time and by bytes of the network, while they are watched.")
-        private boolean isHot;
+        private boolean findsHotKeys;
 
         @Option(names = "--large", description = "By memory.")
-        private boolean isLarge;
+        private boolean findsLargeKeys;
 
-        boolean isHot() {
-            return isHot && !isLarge;
+        boolean findsHotKeys() {
+            return findsHotKeys && !findsLargeKeys;
         }
     }
 
@@ -70,11 +70,11 @@ public final class KeysCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
-            if (searchKind.isHot()) {
-                show(HotKeys.search(view, options.credentials(), keysMax, Duration.ofSeconds(watchSeconds)));
+            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
+            if (searchKind.findsHotKeys()) {
+                printResult(HotKeys.search(view, options.credentials(), keysMax, Duration.ofSeconds(watchSeconds)));
             } else {
-                show(KeyScan.search(view, options.credentials(), Order.LARGEST, keysMax, this::showProgress));
+                printResult(KeyScan.search(view, options.credentials(), Order.LARGEST, keysMax, this::showProgress));
             }
             return 0;
         }
@@ -86,14 +86,14 @@ public final class KeysCommand implements Callable<Integer> {
         }
     }
 
-    private void show(HotKeys.Found found) {
+    private void printResult(HotKeys.Found found) {
         if (options.isJson()) {
             Json.print(terminal, toJson(found));
             return;
         }
-        printHotKeys("ms", found.byTime(), 1e3);
+        printHotKeys("ms", found.topKeysByCpuTime(), 1e3);
         terminal.printLine("");
-        printHotKeys("kB", found.byBytes(), 1e3);
+        printHotKeys("kB", found.topKeysByBytes(), 1e3);
         found.silentNodes().printWarning(terminal);
         terminal.printLine("Costs are of one in %d commands".formatted(HotKeys.SAMPLE_RATIO));
     }
@@ -107,7 +107,7 @@ public final class KeysCommand implements Callable<Integer> {
         table.print(terminal);
     }
 
-    private void show(KeyScan.Found found) {
+    private void printResult(KeyScan.Found found) {
         if (options.isJson()) {
             Json.print(terminal, toJson(found));
             return;
@@ -129,9 +129,9 @@ public final class KeysCommand implements Callable<Integer> {
 
     /// The keys by CPU time in microseconds and by bytes.
     public static ObjectNode toJson(HotKeys.Found found) {
-        var root = Json.object().put("sampleRatio", HotKeys.SAMPLE_RATIO);
-        addHotKeys(found.byTime(), root.putArray("byTime"), "microseconds");
-        addHotKeys(found.byBytes(), root.putArray("byBytes"), "bytes");
+        var root = Json.newObject().put("sampleRatio", HotKeys.SAMPLE_RATIO);
+        addHotKeys(found.topKeysByCpuTime(), root.putArray("byTime"), "microseconds");
+        addHotKeys(found.topKeysByBytes(), root.putArray("byBytes"), "bytes");
         found.silentNodes().addTo(root);
         return root;
     }
@@ -139,24 +139,24 @@ public final class KeysCommand implements Callable<Integer> {
     private static void addHotKeys(List<HotKey> keys, ArrayNode to, String unit) {
         keys.forEach(key -> to.addObject()
                 .put("key", key.key().displayText())
-                .put("id", key.key().id())
+                .put("id", key.key().urlSafeId())
                 .put("node", key.node().displayText())
                 .put(unit, key.cost()));
     }
 
     public static ObjectNode toJson(KeyScan.Found found) {
-        var root = Json.object().put("refused", found.refusedKeyCount());
+        var root = Json.newObject().put("refused", found.refusedKeyCount());
         root.set("keys", toJson(found.keys()));
         found.silentNodes().addTo(root);
         return root;
     }
 
     public static ArrayNode toJson(List<ScannedKey> keys) {
-        var list = Json.object().putArray("keys");
+        var list = Json.newObject().putArray("keys");
         for (var key : keys) {
             var json = list.addObject()
                     .put("key", key.key().displayText())
-                    .put("id", key.key().id())
+                    .put("id", key.key().urlSafeId())
                     .put("node", key.node().displayText())
                     .put("type", key.type())
                     .put("bytes", key.bytes())

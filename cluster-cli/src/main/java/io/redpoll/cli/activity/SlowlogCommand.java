@@ -38,8 +38,8 @@ public final class SlowlogCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
-            var found = CommandLog.of(view, options.credentials(), entriesMax, CommandLog.Reason.SLOW);
+            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
+            var found = CommandLog.readFromAllNodes(view, options.credentials(), entriesMax, CommandLog.Reason.SLOW);
             if (options.isJson()) {
                 Json.print(terminal, found.toJson());
             } else {
@@ -48,8 +48,8 @@ public final class SlowlogCommand implements Callable<Integer> {
                         .forEach(entry -> table.addRow(
                                 Instant.ofEpochSecond(entry.atSeconds()),
                                 entry.node().displayText(),
-                                "%.1f".formatted(entry.amount() / 1e3),
-                                entry.client(),
+                                "%.1f".formatted(entry.durationUsOrBytes() / 1e3),
+                                entry.clientAddress(),
                                 entry.command()));
                 table.print(terminal);
                 found.silentNodes().printWarning(terminal);

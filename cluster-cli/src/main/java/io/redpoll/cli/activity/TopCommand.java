@@ -55,17 +55,17 @@ public final class TopCommand implements Callable<Integer> {
                 var reader = new ActivityReader(options.credentials())) {
             var sentinels = options.findSentinels(seed.address(), channels)
                     .withCredentials(options.credentials(), channels, TIMEOUT_SECONDS);
-            reader.read(readView(sentinels, channels));
+            reader.readActivityByNode(readView(sentinels, channels));
             boolean isLive = terminal.isInteractive() && !options.isJson();
             do {
-                Pause.of(Duration.ofSeconds(Math.max(1, intervalSeconds)));
+                Pause.sleep(Duration.ofSeconds(Math.max(1, intervalSeconds)));
                 try {
                     showActivity(readView(sentinels, channels), reader);
                 } catch (OperatorException e) {
                     if (!isLive) {
                         throw e;
                     }
-                    terminal.error(String.valueOf(e.getMessage()));
+                    terminal.printError(String.valueOf(e.getMessage()));
                 }
             } while (isLive);
             return 0;
@@ -73,11 +73,11 @@ public final class TopCommand implements Callable<Integer> {
     }
 
     private static ClusterView readView(Sentinels sentinels, RpcChannels channels) {
-        return ClusterView.of(sentinels.latestMap(), channels, TIMEOUT_SECONDS);
+        return ClusterView.fetch(sentinels.readLatestMap(), channels, TIMEOUT_SECONDS);
     }
 
     private void showActivity(ClusterView view, ActivityReader reader) {
-        var activities = reader.read(view);
+        var activities = reader.readActivityByNode(view);
         if (options.isJson()) {
             Json.print(terminal, toJson(view, activities));
         } else {
@@ -114,15 +114,15 @@ public final class TopCommand implements Callable<Integer> {
                         "",
                         "");
             } else {
-                table.addRow(cells(HostAndPort.of(node).displayText(), role(view, node), activity));
+                table.addRow(rowCells(HostAndPort.of(node).displayText(), role(view, node), activity));
                 sum = sum.plus(activity);
             }
         }
-        table.addRow(cells("all", "", sum));
+        table.addRow(rowCells("all", "", sum));
         table.print(terminal);
     }
 
-    private static Object[] cells(String node, String role, ActivityStats activity) {
+    private static Object[] rowCells(String node, String role, ActivityStats activity) {
         return new Object[] {
             node,
             role,
@@ -147,7 +147,7 @@ public final class TopCommand implements Callable<Integer> {
     }
 
     private static ObjectNode toJson(ClusterView view, Map<String, ActivityStats> activities) {
-        var root = Json.object();
+        var root = Json.newObject();
         var nodes = root.putArray("nodes");
         for (var node : view.map().getNodesList()) {
             var entry = nodes.addObject()

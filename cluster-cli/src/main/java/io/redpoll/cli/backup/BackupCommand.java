@@ -56,7 +56,7 @@ import picocli.CommandLine.Option;
         })
 public final class BackupCommand implements Callable<Integer> {
     private static final Duration READY_TIMEOUT = Duration.ofSeconds(25);
-    private static final Duration PART_TIMEOUT = Duration.ofMinutes(5);
+    private static final Duration FILE_PART_TIMEOUT = Duration.ofMinutes(5);
     private static final Duration RETRY_PAUSE = Duration.ofMillis(500);
 
     private final Terminal terminal;
@@ -110,7 +110,7 @@ public final class BackupCommand implements Callable<Integer> {
 
     /// A shard that has begun its snapshot and has not sent it yet.
     private record StartedShard(
-            ShardEntry entry, String copiedSlots, ShardSnapshotCall stream, CutMade snapshotStart) {}
+            ShardEntry entry, String slotsWithCopiedKeys, ShardSnapshotCall stream, CutMade snapshotStart) {}
 
     private record Cluster(ClusterMap map, List<StartedShard> shards, double writePauseMs) {}
 
@@ -130,10 +130,10 @@ public final class BackupCommand implements Callable<Integer> {
                 var channels = new RpcChannels(options.credentials())) {
             var cluster = startSnapshots(options.findSentinels(seed.address(), channels), channels);
             showProgress("writes were paused for %.1f ms".formatted(cluster.writePauseMs));
-            var manifest = copy(cluster, directory);
+            var manifest = downloadAllShards(cluster, directory);
             showProgress("verifying");
-            manifest.shards().forEach(directory::verify);
-            directory.write(manifest);
+            manifest.shards().forEach(directory::verifyShardFile);
+            directory.writeManifest(manifest);
             cleanup.cancel();
             if (series == null) {
                 printResult(manifest, targetDirectory, List.of());
@@ -150,7 +150,7 @@ public final class BackupCommand implements Callable<Integer> {
             if (options.isJson()) {
                 Json.print(
                         terminal,
-                        Json.object()
+                        Json.newObject()
                                 .put("directory", targetDirectory.toString())
                                 .put("shards", shards));
                 return;
@@ -183,7 +183,7 @@ public final class BackupCommand implements Callable<Integer> {
                             .formatted(attempt, e.getMessage()));
                 }
                 showProgress("attempt %d: %s".formatted(attempt, e.getMessage()));
-                Pause.of(RETRY_PAUSE);
+                Pause.sleep(RETRY_PAUSE);
             }
         }
     }
@@ -219,7 +219,10 @@ public final class BackupCommand implements Callable<Integer> {
             for (int i = 0; i < streams.size(); i++) {
                 var shard = map.getShards(i);
                 started.add(new StartedShard(
-                        shard, BackupManifest.copiedSlotRanges(map, shard), streams.get(i), snapshotStarts.get(i)));
+                        shard,
+                        BackupManifest.slotRangesWithCopiedKeys(map, shard),
+                        streams.get(i),
+                        snapshotStarts.get(i)));
             }
             return new Cluster(map, started, heldMs);
         } finally {
@@ -251,14 +254,14 @@ public final class BackupCommand implements Callable<Integer> {
     }
 
     /// Downloads the files of all shards in parallel.
-    private BackupManifest copy(Cluster cluster, BackupDirectory directory) {
+    private BackupManifest downloadAllShards(Cluster cluster, BackupDirectory directory) {
         var bytes = new AtomicLong();
         var copies = new Tasks<BackupManifest.Shard>();
         try {
             for (int i = 0; i < cluster.shards.size(); i++) {
                 var shard = cluster.shards.get(i);
                 var name = "shard-" + (i + 1) + ".rdb";
-                copies.begin(() -> copy(shard, name, directory, bytes));
+                copies.submit(() -> downloadShard(shard, name, directory, bytes));
             }
             var shards = copies.awaitAll(() -> showProgress("copied %s bytes of %s keys"
                     .formatted(Terminal.formatNumber(bytes.get()), formatKeyCount(cluster))));
@@ -281,17 +284,17 @@ public final class BackupCommand implements Callable<Integer> {
                 .sum());
     }
 
-    private static BackupManifest.Shard copy(
+    private static BackupManifest.Shard downloadShard(
             StartedShard shard, String name, BackupDirectory directory, AtomicLong bytes) throws IOException {
         var digest = BackupDirectory.newSha256Digest();
         long size = 0;
-        try (var file = directory.begin(name)) {
+        try (var file = directory.openTempFile(name)) {
             FilePart part;
             do {
-                part = shard.stream.awaitPart(System.nanoTime() + PART_TIMEOUT.toNanos());
+                part = shard.stream.awaitPart(System.nanoTime() + FILE_PART_TIMEOUT.toNanos());
                 for (var buffer : part.getBytes().asReadOnlyByteBufferList()) {
                     digest.update(buffer.duplicate());
-                    write(buffer, file);
+                    writeFully(buffer, file);
                 }
                 size += part.getBytes().size();
                 bytes.addAndGet(part.getBytes().size());
@@ -310,12 +313,12 @@ public final class BackupCommand implements Callable<Integer> {
                 name,
                 size,
                 HexFormat.of().formatHex(digest.digest()),
-                contents.keys(),
-                contents.libraries(),
-                shard.copiedSlots);
+                contents.keyCount(),
+                contents.libraryCount(),
+                shard.slotsWithCopiedKeys);
     }
 
-    private static void write(ByteBuffer from, FileChannel file) throws IOException {
+    private static void writeFully(ByteBuffer from, FileChannel file) throws IOException {
         while (from.hasRemaining()) {
             file.write(from);
         }
@@ -327,7 +330,7 @@ public final class BackupCommand implements Callable<Integer> {
 
     private void printResult(BackupManifest manifest, Path directory, List<Path> removed) {
         if (options.isJson()) {
-            var result = Json.object()
+            var result = Json.newObject()
                     .put("directory", directory.toString())
                     .put("shards", manifest.shards().size())
                     .put("keys", manifest.totalKeys())

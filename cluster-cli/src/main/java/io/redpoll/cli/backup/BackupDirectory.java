@@ -43,7 +43,7 @@ final class BackupDirectory {
     }
 
     /// The content of a file.
-    record Contents(long keys, int libraries) {}
+    record Contents(long keyCount, int libraryCount) {}
 
     /// Creates the directory, or uses an empty one.
     void create() {
@@ -55,7 +55,7 @@ final class BackupDirectory {
                 }
             }
         } catch (IOException e) {
-            throw failure("cannot be made", e);
+            throw toOperatorException("cannot be made", e);
         }
     }
 
@@ -64,7 +64,7 @@ final class BackupDirectory {
     }
 
     /// Opens a temporary file, which [#commitTempFile(String, FileChannel)] renames.
-    FileChannel begin(String name) throws IOException {
+    FileChannel openTempFile(String name) throws IOException {
         return PrivateFiles.open(
                 path.resolve(name + UNFINISHED_SUFFIX), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
     }
@@ -78,15 +78,15 @@ final class BackupDirectory {
     }
 
     /// Completes the backup by writing its manifest.
-    void write(BackupManifest manifest) {
-        try (var file = begin(MANIFEST_FILE)) {
+    void writeManifest(BackupManifest manifest) {
+        try (var file = openTempFile(MANIFEST_FILE)) {
             var text = ByteBuffer.wrap(MAPPER.writerWithDefaultPrettyPrinter().writeValueAsBytes(manifest));
             while (text.hasRemaining()) {
                 file.write(text);
             }
             commitTempFile(MANIFEST_FILE, file);
         } catch (IOException e) {
-            throw failure("cannot be written", e);
+            throw toOperatorException("cannot be written", e);
         }
     }
 
@@ -98,7 +98,7 @@ final class BackupDirectory {
                 Files.deleteIfExists(file);
             }
         } catch (IOException e) {
-            throw failure("has files that cannot be removed", e);
+            throw toOperatorException("has files that cannot be removed", e);
         }
     }
 
@@ -125,14 +125,14 @@ final class BackupDirectory {
             }
             return manifest;
         } catch (IOException | JacksonException e) {
-            throw failure("has a damaged " + MANIFEST_FILE, e);
+            throw toOperatorException("has a damaged " + MANIFEST_FILE, e);
         }
     }
 
     /// Reads a shard's whole file from disk and compares it with the manifest.
     ///
     /// @throws OperatorException if they differ
-    void verify(BackupManifest.Shard shard) {
+    void verifyShardFile(BackupManifest.Shard shard) {
         if (!shard.file().matches("[A-Za-z0-9._-]+")) {
             throw new OperatorException(
                     path + " has a damaged " + MANIFEST_FILE + ": it names a file '" + shard.file() + "'");
@@ -143,7 +143,8 @@ final class BackupDirectory {
         var found = countContents(shard.file());
         if (!found.equals(new Contents(shard.keys(), shard.libraries()))) {
             throw new OperatorException("%s holds %d keys and %d libraries, and should hold %d and %d"
-                    .formatted(file(shard.file()), found.keys, found.libraries, shard.keys(), shard.libraries()));
+                    .formatted(
+                            file(shard.file()), found.keyCount, found.libraryCount, shard.keys(), shard.libraries()));
         }
     }
 
@@ -155,7 +156,7 @@ final class BackupDirectory {
                 digest.update(chunk.flip());
             }
         } catch (IOException e) {
-            throw failure("cannot be read", e);
+            throw toOperatorException("cannot be read", e);
         }
         return HexFormat.of().formatHex(digest.digest());
     }
@@ -209,7 +210,7 @@ final class BackupDirectory {
         }
     }
 
-    private OperatorException failure(String what, Exception e) {
+    private OperatorException toOperatorException(String what, Exception e) {
         return new OperatorException("%s %s: %s".formatted(path, what, e.getMessage()));
     }
 }

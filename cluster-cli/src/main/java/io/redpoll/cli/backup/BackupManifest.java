@@ -50,7 +50,7 @@ record BackupManifest(int format, String software, String created, long mapVersi
     ///
     /// This does not include all slots of other shards, because a slot that moves key by key has valid keys in two
     /// shards.
-    static String copiedSlotRanges(ClusterMap map, ShardEntry shard) {
+    static String slotRangesWithCopiedKeys(ClusterMap map, ShardEntry shard) {
         var copies = SlotRanges.of(shard.getMovedAwayList());
         for (var transfer : map.getTransfersList()) {
             if (transfer.getTarget().equals(shard.getId())) {

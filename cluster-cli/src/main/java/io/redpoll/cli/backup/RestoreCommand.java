@@ -79,7 +79,7 @@ public final class RestoreCommand implements Callable<Integer> {
         var directory = new BackupDirectory(backupPath);
         var manifest = directory.readManifest();
         showProgress("verifying");
-        manifest.shards().forEach(directory::verify);
+        manifest.shards().forEach(directory::verifyShardFile);
         try (var channels = new RpcChannels(newCluster.options().credentials())) {
             var cluster = existingClusterSeed == null
                     ? newCluster.create(terminal, newNodes, channels)
@@ -88,7 +88,7 @@ public final class RestoreCommand implements Callable<Integer> {
                 return 1;
             }
             long began = System.nanoTime();
-            fill(cluster, directory, manifest);
+            restoreIntoCluster(cluster, directory, manifest);
             printResult(cluster, manifest, (System.nanoTime() - began) / 1_000_000);
             return 0;
         }
@@ -111,7 +111,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
     /// A slot that moves key by key, or whose move was cancelled, can have the same key in two files. Clients saw
     /// the owner's value, so that one is sent last.
-    private void fill(ClusterView cluster, BackupDirectory directory, BackupManifest manifest) {
+    private void restoreIntoCluster(ClusterView cluster, BackupDirectory directory, BackupManifest manifest) {
         var shared = ConcurrentHashMap.<Integer>newKeySet();
         sendKeys(cluster, directory, manifest, (slot, isOwn) -> {
             if (!isOwn) {
@@ -137,7 +137,7 @@ public final class RestoreCommand implements Callable<Integer> {
         try (var tasks = new Tasks<Boolean>()) {
             for (var shard : manifest.shards()) {
                 var own = SlotRanges.parse(shard.slots());
-                tasks.begin(() -> {
+                tasks.submit(() -> {
                     try (var sender =
                             KeySender.connect(cluster, newCluster.options().credentials(), keys)) {
                         directory.readShard(shard, slot -> selection.includes(slot, own.get(slot)), sender);
@@ -163,7 +163,7 @@ public final class RestoreCommand implements Callable<Integer> {
         if (newCluster.options().isJson()) {
             Json.print(
                     terminal,
-                    Json.object()
+                    Json.newObject()
                             .put("shards", shards)
                             .put("keys", manifest.totalKeys())
                             .put("milliseconds", milliseconds));

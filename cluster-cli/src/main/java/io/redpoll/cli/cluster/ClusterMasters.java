@@ -17,7 +17,7 @@ public final class ClusterMasters {
     /// Asks a node for the masters with CLUSTER SLOTS, so only the node's client port is needed.
     ///
     /// @throws OperatorException if a slot has no master
-    public static Map<HostAndPort, BitSet> of(ServerConnection node) {
+    public static Map<HostAndPort, BitSet> readSlotsByMaster(ServerConnection node) {
         var masters = new LinkedHashMap<HostAndPort, BitSet>();
         var all = new BitSet(HashSlot.COUNT);
         if (node.call(List.of("CLUSTER", "SLOTS")) instanceof List<?> ranges) {

@@ -25,10 +25,10 @@ import picocli.CommandLine.Option;
 /// The options with which every command finds its cluster.
 public final class ClusterOptions {
     /// The default node, as described in help texts: see [#defaultNode(String)].
-    public static final String DEFAULT_NODE = "the environment's REDPOLL_NODE, or else 127.0.0.1:7000";
+    public static final String DEFAULT_NODE_HELP = "the environment's REDPOLL_NODE, or else 127.0.0.1:7000";
 
     /// The address of the first node that bin/up starts.
-    private static final HostAndPort FIRST_NODE = new HostAndPort("127.0.0.1", 7000);
+    private static final HostAndPort DEFAULT_NODE_ADDRESS = new HostAndPort("127.0.0.1", 7000);
 
     private static final String OTHER_NODE_HINT =
             "; name another node of the cluster, or its sentinels with --sentinels";
@@ -77,7 +77,7 @@ public final class ClusterOptions {
     /// @param variable the environment variable `REDPOLL_NODE`, which the container image sets; null for none
     public static HostAndPort defaultNode(@Nullable String variable) {
         if (variable == null || variable.isEmpty()) {
-            return FIRST_NODE;
+            return DEFAULT_NODE_ADDRESS;
         }
         if (!AddressParser.isAddress(variable)) {
             throw new OperatorException("the environment's REDPOLL_NODE is '" + variable + "', which is not HOST:PORT");
@@ -87,7 +87,7 @@ public final class ClusterOptions {
 
     /// The node to ask first.
     ///
-    /// @param named the node from the command line; null for the default: [#DEFAULT_NODE]
+    /// @param named the node from the command line; null for the default: [#DEFAULT_NODE_HELP]
     public static HostAndPort nodeOrDefault(@Nullable HostAndPort named) {
         return named == null ? defaultNode(System.getenv("REDPOLL_NODE")) : named;
     }
@@ -110,7 +110,7 @@ public final class ClusterOptions {
     private Sentinels sentinelsKnownBy(HostAndPort process, RpcChannels channels) {
         StatusReply status;
         try {
-            status = Sentinels.statusWithMap(process, channels, Sentinels.READ_TIMEOUT_SECONDS);
+            status = Sentinels.readStatusWithMap(process, channels, Sentinels.READ_TIMEOUT_SECONDS);
         } catch (StatusRuntimeException e) {
             return queryAsSentinel(process, e, channels);
         }
@@ -163,6 +163,6 @@ public final class ClusterOptions {
     ///
     /// @throws OperatorException if there is no cluster yet
     public ClusterMap readMap(@Nullable HostAndPort seed, RpcChannels channels) {
-        return findSentinels(seed, channels).latestMap();
+        return findSentinels(seed, channels).readLatestMap();
     }
 }

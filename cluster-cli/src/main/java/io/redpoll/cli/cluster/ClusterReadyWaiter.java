@@ -15,8 +15,8 @@ import picocli.CommandLine.Option;
 
 /// Waits until the nodes have the state that the cluster map describes, for as long as `--timeout` allows.
 public final class ClusterReadyWaiter {
-    private static final long PAUSE_MS_MIN = 100;
-    private static final long PAUSE_MS_MAX = 1_000;
+    private static final long POLL_PAUSE_MS_MIN = 100;
+    private static final long POLL_PAUSE_MS_MAX = 1_000;
 
     @Option(
             names = "--timeout",
@@ -30,26 +30,26 @@ public final class ClusterReadyWaiter {
     }
 
     /// Starts the timeout.
-    public Deadline begin() {
+    public Deadline startDeadline() {
         return new Deadline(
                 timeoutSeconds,
                 System.nanoTime() + Duration.ofSeconds(timeoutSeconds).toNanos());
     }
 
     /// The end of the timeout.
-    public record Deadline(int seconds, long atNs) {
+    public record Deadline(int timeoutSeconds, long atNs) {
         /// Sleeps until the next check, or throws if the deadline has passed.
         ///
         /// @param missing what has not happened yet; the end of the error message
         public void sleepOrThrow(String missing) {
             if (System.nanoTime() - atNs > 0) {
-                throw new OperatorException("after %d s %s".formatted(seconds, missing));
+                throw new OperatorException("after %d s %s".formatted(timeoutSeconds, missing));
             }
             // Nodes that take long are short of processor time, and each check takes some of it.
-            long waitedMs = Duration.ofSeconds(seconds)
+            long waitedMs = Duration.ofSeconds(timeoutSeconds)
                     .plusNanos(System.nanoTime() - atNs)
                     .toMillis();
-            Pause.of(Duration.ofMillis(Math.clamp(waitedMs / 10, PAUSE_MS_MIN, PAUSE_MS_MAX)));
+            Pause.sleep(Duration.ofMillis(Math.clamp(waitedMs / 10, POLL_PAUSE_MS_MIN, POLL_PAUSE_MS_MAX)));
         }
     }
 
@@ -59,13 +59,13 @@ public final class ClusterReadyWaiter {
     /// @param map supplies the cluster map; it fails or returns an empty map as long as there is no cluster
     /// @param progress receives a description of the progress
     public ClusterView awaitReady(Supplier<ClusterMap> map, RpcChannels channels, Consumer<String> progress) {
-        var deadline = begin();
+        var deadline = startDeadline();
         while (true) {
             String missing;
             try {
-                var view = ClusterView.of(map.get(), channels);
+                var view = ClusterView.fetch(map.get(), channels);
                 var absent = Absent.of(view);
-                if (view.map().getShardsCount() == 0 || !absent.isEmpty()) {
+                if (view.map().getShardsCount() == 0 || !absent.areAllNodesReady()) {
                     progress.accept(absent.progressText(view));
                     missing = view.map().getShardsCount() == 0
                             ? "there is still no cluster"
@@ -107,7 +107,7 @@ public final class ClusterReadyWaiter {
             return absent;
         }
 
-        boolean isEmpty() {
+        boolean areAllNodesReady() {
             return masters.isEmpty() && replicas.isEmpty();
         }
 

@@ -29,14 +29,14 @@ public record ClusterView(ClusterMap map, Map<String, StatusReply> statuses, Map
     private static final long STATUS_TIMEOUT_SECONDS = 10;
 
     /// Asks all nodes of a map in parallel.
-    public static ClusterView of(ClusterMap map, RpcChannels channels) {
-        return of(map, channels, STATUS_TIMEOUT_SECONDS);
+    public static ClusterView fetch(ClusterMap map, RpcChannels channels) {
+        return fetch(map, channels, STATUS_TIMEOUT_SECONDS);
     }
 
     /// Asks all nodes of a map in parallel, with a timeout.
     ///
     /// @param timeoutSeconds how long to wait for a node's answer
-    public static ClusterView of(ClusterMap map, RpcChannels channels, long timeoutSeconds) {
+    public static ClusterView fetch(ClusterMap map, RpcChannels channels, long timeoutSeconds) {
         var answers = new LinkedHashMap<String, ListenableFuture<StatusReply>>();
         for (var node : map.getNodesList()) {
             answers.put(node.getId(), requestStatus(channels.address(node), channels, timeoutSeconds));

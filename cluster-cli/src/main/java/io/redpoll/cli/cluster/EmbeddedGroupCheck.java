@@ -33,7 +33,7 @@ public final class EmbeddedGroupCheck {
                 .toList();
         var problems = new ConcurrentSkipListSet<String>();
         Parallel.askAll(answering, node -> {
-            int known = Sentinels.mapOfNode(channels.address(node), channels, timeoutSeconds)
+            int known = Sentinels.readMapOfNode(channels.address(node), channels, timeoutSeconds)
                     .getSentinelsCount();
             if (known < Math.min(map.getSentinelsCount(), EmbeddedSentinel.FAULT_TOLERANT_GROUP_SIZE)) {
                 problems.add("node %s knows only %d of %d sentinels"

@@ -34,7 +34,7 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
     /// @param sentKeyCount counts the keys that were sent
     public static KeySender connect(ClusterView cluster, Credentials credentials, AtomicLong sentKeyCount) {
         var target = TargetMasters.of(cluster);
-        var masters = target.connect(credentials, (command, error) -> {
+        var masters = target.openPipelines(credentials, (command, error) -> {
             throw new OperatorException(
                     "a node refused a " + (command.equals("FUNCTION") ? "library of functions" : "key") + ": " + error);
         });
@@ -57,12 +57,12 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
             options.addAll(List.of(toArguments("FREQ", entry.lfuFrequency())));
         }
         var master = masters.get(target.nodeIndexOf(entry.slot()));
-        master.select(entry.database());
+        master.selectDatabase(entry.database());
         long bytes = entry.payloadBytes();
         if (bytes >= STREAMED_PAYLOAD_BYTES_MIN) {
             master.send(List.of(before), bytes, entry::writePayload, options);
         } else {
-            master.send(Stream.of(Stream.of(before), Stream.of(payload(entry)), options.stream())
+            master.send(Stream.of(Stream.of(before), Stream.of(dumpPayload(entry)), options.stream())
                     .flatMap(words -> words)
                     .toArray(byte[][]::new));
         }
@@ -74,7 +74,7 @@ public final class KeySender implements RdbFile.Visitor, AutoCloseable {
         masters.forEach(Pipeline::awaitReplies);
     }
 
-    private static byte[] payload(RdbFile.Entry entry) {
+    private static byte[] dumpPayload(RdbFile.Entry entry) {
         var payload = new ByteArrayOutputStream((int) entry.payloadBytes());
         try {
             entry.writePayload(payload);

@@ -9,7 +9,7 @@ public final class SeedNode {
     @Parameters(
             arity = "0..1",
             paramLabel = "HOST:PORT",
-            description = "Any node or sentinel of the cluster (default: " + ClusterOptions.DEFAULT_NODE + ").")
+            description = "Any node or sentinel of the cluster (default: " + ClusterOptions.DEFAULT_NODE_HELP + ").")
     private @Nullable HostAndPort address;
 
     /// The address from the command line; null if none was given.

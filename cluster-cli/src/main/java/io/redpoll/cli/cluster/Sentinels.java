@@ -110,15 +110,15 @@ public final class Sentinels {
     }
 
     /// The cluster map that a node has; empty if it does not answer, or is in no cluster.
-    static ClusterMap mapOfNode(HostAndPort address, RpcChannels channels, long timeoutSeconds) {
+    static ClusterMap readMapOfNode(HostAndPort address, RpcChannels channels, long timeoutSeconds) {
         try {
-            return statusWithMap(address, channels, timeoutSeconds).getMap();
+            return readStatusWithMap(address, channels, timeoutSeconds).getMap();
         } catch (StatusRuntimeException noNode) {
             return ClusterMap.getDefaultInstance();
         }
     }
 
-    static StatusReply statusWithMap(HostAndPort node, RpcChannels channels, long timeoutSeconds) {
+    static StatusReply readStatusWithMap(HostAndPort node, RpcChannels channels, long timeoutSeconds) {
         return ShardGrpc.newBlockingStub(channels.toNode(node))
                 .withDeadlineAfter(timeoutSeconds, TimeUnit.SECONDS)
                 .status(StatusRequest.newBuilder().setWithMap(true).build());
@@ -126,7 +126,7 @@ public final class Sentinels {
 
     /// The sentinels in a node's configuration; none if the directive is empty.
     public static List<HostAndPort> addressesConfiguredOn(ServerConnection node) {
-        String value = node.config("cluster-sentinels");
+        String value = node.readConfigValue("cluster-sentinels");
         return value == null
                 ? List.of()
                 : Arrays.stream(value.trim().split("[ ,]+", -1))
@@ -142,7 +142,7 @@ public final class Sentinels {
         var silent = new ArrayList<String>();
         for (var sentinel : addresses) {
             try {
-                map = mapOf(sentinel);
+                map = readMapOfSentinel(sentinel);
                 if (map.getShardsCount() > 0) {
                     return map;
                 }
@@ -156,13 +156,13 @@ public final class Sentinels {
         return map;
     }
 
-    private record Answer(HostAndPort sentinel, ClusterMap map, String reason) {}
+    private record Answer(HostAndPort sentinel, ClusterMap map, String failureReason) {}
 
     /// The map of the sentinel that answered last time. If that sentinel does not answer, all sentinels are asked in
     /// parallel. If none of them answers, the nodes are asked.
     ///
     /// @throws OperatorException if there is no cluster, or if nobody answers
-    public ClusterMap latestMap() {
+    public ClusterMap readLatestMap() {
         var last = lastAnsweringSentinel;
         if (last != null) {
             var map = askForMap(last).map;
@@ -185,7 +185,7 @@ public final class Sentinels {
                     lastMap = answer.map;
                     return answer.map;
                 }
-                reasons.add(answer.reason);
+                reasons.add(answer.failureReason);
             }
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
@@ -194,7 +194,7 @@ public final class Sentinels {
         if (reasons.contains(NO_CLUSTER_MESSAGE)) {
             throw new OperatorException(NO_CLUSTER_MESSAGE);
         }
-        var map = latestMapOfNodes();
+        var map = readNewestMapFromNodes();
         if (map.getShardsCount() == 0) {
             throw new OperatorException(String.join("; ", reasons));
         }
@@ -208,9 +208,10 @@ public final class Sentinels {
     }
 
     /// Asks the nodes that the last map lists, and returns the newest of their maps; empty if no node answers.
-    private ClusterMap latestMapOfNodes() {
+    private ClusterMap readNewestMapFromNodes() {
         var newest = Parallel.askAll(
-                        lastMap.getNodesList(), node -> mapOfNode(channels.address(node), channels, readTimeoutSeconds))
+                        lastMap.getNodesList(),
+                        node -> readMapOfNode(channels.address(node), channels, readTimeoutSeconds))
                 .stream()
                 .max(Comparator.comparingLong(ClusterMap::getVersion))
                 .orElseGet(ClusterMap::getDefaultInstance);
@@ -219,7 +220,7 @@ public final class Sentinels {
 
     private Answer askForMap(HostAndPort sentinel) {
         try {
-            return new Answer(sentinel, mapOf(sentinel), NO_CLUSTER_MESSAGE);
+            return new Answer(sentinel, readMapOfSentinel(sentinel), NO_CLUSTER_MESSAGE);
         } catch (RuntimeException e) {
             return new Answer(sentinel, ClusterMap.getDefaultInstance(), String.valueOf(e.getMessage()));
         }
@@ -265,7 +266,7 @@ public final class Sentinels {
         int agreeing = 0;
         for (var sentinel : addresses) {
             try {
-                var map = mapOf(sentinel);
+                var map = readMapOfSentinel(sentinel);
                 if (map.getShardsCount() > 0 && map.getVersion() != version) {
                     return false;
                 }
@@ -281,7 +282,7 @@ public final class Sentinels {
     ///
     /// @throws NoAnswerException if the sentinel does not answer
     /// @throws OperatorException if it refuses the login or the call
-    public ClusterMap mapOf(HostAndPort sentinel) {
+    public ClusterMap readMapOfSentinel(HostAndPort sentinel) {
         try {
             var map = controlStub(sentinel, readTimeoutSeconds).getMap(GetMapRequest.getDefaultInstance());
             channels.rememberNodes(map.getNodesList());

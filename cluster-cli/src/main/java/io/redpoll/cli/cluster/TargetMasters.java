@@ -62,7 +62,7 @@ public final class TargetMasters {
     /// Opens a connection to each node, in the order of [#nodes()].
     ///
     /// @param onError called for each command that fails, see [Pipeline]
-    public List<Pipeline> connect(Credentials credentials, BiConsumer<String, String> onError) {
+    public List<Pipeline> openPipelines(Credentials credentials, BiConsumer<String, String> onError) {
         var open = new ArrayList<Pipeline>();
         try {
             for (var node : nodes) {

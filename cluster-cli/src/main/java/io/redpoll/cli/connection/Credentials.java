@@ -17,7 +17,7 @@ import picocli.CommandLine.Option;
 /// secret is read from a file.
 public final class Credentials {
     /// The second one sets the directive, so the tool finds the secret in the container of a server.
-    private static final List<String> SECRET_VARIABLES =
+    private static final List<String> SECRET_ENV_VARIABLES =
             List.of("REDPOLL_CLUSTER_SECRET", "REDPOLL_CONF_CLUSTER_SECRET");
 
     private static final String LOGIN_OPTIONS =
@@ -53,17 +53,17 @@ public final class Credentials {
     private TlsOptions tls = new TlsOptions();
 
     /// The cluster secret. Set only in the credentials of [another user][#forUser].
-    private @Nullable String secret;
+    private @Nullable String clusterSecret;
 
     /// The secret for gRPC services; empty for none.
     ///
     /// @throws OperatorException if the file cannot be read or is empty
     private String clusterSecret() {
-        if (secret != null) {
-            return secret;
+        if (clusterSecret != null) {
+            return clusterSecret;
         }
         if (secretFile == null) {
-            return SECRET_VARIABLES.stream()
+            return SECRET_ENV_VARIABLES.stream()
                     .map(System::getenv)
                     .filter(Objects::nonNull)
                     .map(String::strip)
@@ -101,7 +101,7 @@ public final class Credentials {
         // Without AUTH, a connection has the rights of the user default.
         others.password = serverPassword.isEmpty() && serverUser.equals("default") ? null : serverPassword;
         others.tls = tls;
-        others.secret = clusterSecret();
+        others.clusterSecret = clusterSecret();
         others.sentinelUser = sentinelUser;
         others.sentinelPassword = sentinelPassword;
         return others;

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /// A connection to a node on which many commands are sent before their replies are read. Used by one thread.
 public final class Pipeline implements AutoCloseable {
-    private static final int UNANSWERED_MAX = 256;
+    private static final int UNANSWERED_COMMANDS_MAX = 256;
     private static final int UNANSWERED_BYTES_MAX = 1 << 20;
 
     /// The timeout is long, because a node may pause writes while its disk is behind, and FLUSHALL may be slow.
@@ -35,7 +35,7 @@ public final class Pipeline implements AutoCloseable {
     }
 
     /// Selects the database for the following commands.
-    public void select(int wanted) {
+    public void selectDatabase(int wanted) {
         if (database != wanted) {
             send(toArguments("SELECT", Integer.toString(wanted)));
             database = wanted;
@@ -66,14 +66,14 @@ public final class Pipeline implements AutoCloseable {
     private void recordSent(byte[] name, long length) {
         unansweredCommands.add(new String(name, US_ASCII));
         unansweredBytes += length;
-        if (unansweredCommands.size() >= UNANSWERED_MAX || unansweredBytes >= UNANSWERED_BYTES_MAX) {
+        if (unansweredCommands.size() >= UNANSWERED_COMMANDS_MAX || unansweredBytes >= UNANSWERED_BYTES_MAX) {
             awaitReplies();
         }
     }
 
     /// Returns when the node has run all commands so far.
     public void awaitReplies() {
-        client.checkReplies(
+        client.readRepliesForErrors(
                 unansweredCommands.size(), (error, index) -> onError.accept(unansweredCommands.get(index), error));
         unansweredCommands.clear();
         unansweredBytes = 0;

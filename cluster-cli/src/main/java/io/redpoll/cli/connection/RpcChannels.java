@@ -15,7 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class RpcChannels implements AutoCloseable {
     private record Endpoint(HostAndPort address, PeerLogin login) {}
 
-    private final PeerChannels peers;
+    private final PeerChannels peerChannels;
     private final PeerLogin sentinelLogin;
     private final boolean isEncrypted;
     private final Map<Endpoint, ManagedChannel> openChannels = new ConcurrentHashMap<>();
@@ -28,12 +28,12 @@ public final class RpcChannels implements AutoCloseable {
         isEncrypted = credentials.tlsContext() != null;
         var nodeLogin = credentials.nodeLogin();
         sentinelLogin = credentials.sentinelLogin();
-        peers = new PeerChannels(() -> nodeLogin, credentials::tlsContext).withoutMemoryLimits();
+        peerChannels = new PeerChannels(() -> nodeLogin, credentials::tlsContext).withoutMemoryLimits();
     }
 
     /// The channel to a node.
     public ManagedChannel toNode(HostAndPort node) {
-        return toEndpoint(new Endpoint(node, peers.login()));
+        return toEndpoint(new Endpoint(node, peerChannels.login()));
     }
 
     /// The channel to a sentinel. Unless it is inside a [known node][#rememberNodes(List)], it is taken to be a
@@ -46,7 +46,8 @@ public final class RpcChannels implements AutoCloseable {
     private ManagedChannel toEndpoint(Endpoint endpoint) {
         return openChannels.computeIfAbsent(
                 endpoint,
-                _ -> peers.withLogin(endpoint.login)
+                _ -> peerChannels
+                        .withLogin(endpoint.login)
                         .builderFor(endpoint.address.host(), endpoint.address.port())
                         .build());
     }

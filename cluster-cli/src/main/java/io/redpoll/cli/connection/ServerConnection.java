@@ -66,7 +66,7 @@ public final class ServerConnection implements AutoCloseable {
 
     private static RespClient connect(HostAndPort address, @Nullable JdkSslContext tls, int timeoutMs)
             throws IOException {
-        var socket = connectToAny(address, timeoutMs);
+        var socket = connectToAnyIpAddress(address, timeoutMs);
         if (tls != null) {
             socket = tls.context().getSocketFactory().createSocket(socket, address.host(), address.port(), true);
         }
@@ -74,7 +74,7 @@ public final class ServerConnection implements AutoCloseable {
     }
 
     /// Tries all IP addresses of the host, in random order.
-    private static Socket connectToAny(HostAndPort address, int timeoutMs) throws IOException {
+    private static Socket connectToAnyIpAddress(HostAndPort address, int timeoutMs) throws IOException {
         var candidates = Arrays.asList(InetAddress.getAllByName(address.host()));
         Collections.shuffle(candidates);
         var failures = new ArrayList<IOException>();
@@ -100,7 +100,7 @@ public final class ServerConnection implements AutoCloseable {
     private void login(@Nullable String user, @Nullable String password) {
         if (password != null) {
             send(encodeArguments(user == null ? List.of("AUTH", password) : List.of("AUTH", user, password)));
-            checkReplies(1, (error, _) -> {
+            readRepliesForErrors(1, (error, _) -> {
                 throw new OperatorException(address.displayText() + ": " + error);
             });
         }
@@ -169,7 +169,7 @@ public final class ServerConnection implements AutoCloseable {
     /// Reads the next `count` replies, and checks only whether they are errors.
     ///
     /// @param onError called with the zero-based index and the text of each error
-    void checkReplies(int count, ObjIntConsumer<String> onError) {
+    void readRepliesForErrors(int count, ObjIntConsumer<String> onError) {
         var replies = flushAndRead(count);
         for (int i = 0; i < count; i++) {
             if (replies.get(i) instanceof Status status && status.isError()) {
@@ -229,7 +229,7 @@ public final class ServerConnection implements AutoCloseable {
 
     /// The value of a directive; null if the server has no such directive.
     @Nullable
-    public String config(String directive) {
+    public String readConfigValue(String directive) {
         if (call(List.of("CONFIG", "GET", directive)) instanceof List<?> pair
                 && pair.size() == 2
                 && pair.get(1) instanceof String value) {

@@ -25,16 +25,16 @@ final class TlsOptions {
             names = "--cert",
             paramLabel = "FILE",
             description = "With --tls: the certificate of this tool, if the servers ask for one.")
-    private @Nullable Path certificate;
+    private @Nullable Path certificateFile;
 
     @Option(names = "--key", paramLabel = "FILE", description = "With --tls: its private key.")
-    private @Nullable Path key;
+    private @Nullable Path privateKeyFile;
 
     @Option(
             names = "--cacert",
             paramLabel = "FILE",
             description = "With --tls: certificates of the authorities that signed those of the servers.")
-    private @Nullable Path caCertificate;
+    private @Nullable Path caCertificateFile;
 
     private @Nullable Supplier<@Nullable JdkSslContext> contextSupplier;
 
@@ -42,9 +42,9 @@ final class TlsOptions {
     TlsOptions withEnabled(boolean isEnabled) {
         var others = new TlsOptions();
         others.isTlsEnabled = isEnabled;
-        others.certificate = certificate;
-        others.key = key;
-        others.caCertificate = caCertificate;
+        others.certificateFile = certificateFile;
+        others.privateKeyFile = privateKeyFile;
+        others.caCertificateFile = caCertificateFile;
         return others;
     }
 
@@ -60,21 +60,21 @@ final class TlsOptions {
     }
 
     private Supplier<@Nullable JdkSslContext> loadCertificates() {
-        if (caCertificate == null) {
+        if (caCertificateFile == null) {
             throw new OperatorException("TLS needs --cacert");
         }
-        if (certificate == null && key == null) {
-            var context = withoutCertificate(caCertificate);
+        if (certificateFile == null && privateKeyFile == null) {
+            var context = contextWithoutCertificate(caCertificateFile);
             return () -> context;
         }
-        if (certificate == null || key == null) {
+        if (certificateFile == null || privateKeyFile == null) {
             throw new OperatorException("give both --cert and --key, or neither");
         }
-        return withCertificate(certificate, key, caCertificate)::outgoingContext;
+        return contextWithCertificate(certificateFile, privateKeyFile, caCertificateFile)::outgoingContext;
     }
 
     /// Like the servers and redis-cli, it does not check the host names in certificates.
-    private static JdkSslContext withoutCertificate(Path authority) {
+    private static JdkSslContext contextWithoutCertificate(Path authority) {
         try {
             return (JdkSslContext) SslContextBuilder.forClient()
                     .trustManager(authority.toFile())
@@ -87,7 +87,7 @@ final class TlsOptions {
     }
 
     /// The result reads the files again when they change, because the console outlives a certificate.
-    private static TlsContext withCertificate(Path certificate, Path key, Path authority) {
+    private static TlsContext contextWithCertificate(Path certificate, Path key, Path authority) {
         var directives = List.of(
                 "--tls-cert-file",
                 certificate.toString(),

@@ -65,24 +65,24 @@ final class ClientList {
     /// The sums of all connections with the same host, name and user. Rates are per second.
     private static final class Row {
         final HashSet<HostAndPort> nodes = new HashSet<>();
-        int connections;
+        int connectionCount;
         double commandsPerSecond;
         double bytesInPerSecond;
         double bytesOutPerSecond;
         long memoryBytes;
-        long subscriptions;
+        long subscriptionCount;
         long idleSeconds = Long.MAX_VALUE;
         String address = "";
         String lastCommand = "";
 
-        void add(HostAndPort node, Map<String, String> before, Map<String, String> now, double seconds) {
+        void addConnection(HostAndPort node, Map<String, String> before, Map<String, String> now, double seconds) {
             nodes.add(node);
-            connections++;
+            connectionCount++;
             commandsPerSecond += (numberField(now, "tot-cmds") - numberField(before, "tot-cmds")) / seconds;
             bytesInPerSecond += (numberField(now, "tot-net-in") - numberField(before, "tot-net-in")) / seconds;
             bytesOutPerSecond += (numberField(now, "tot-net-out") - numberField(before, "tot-net-out")) / seconds;
             memoryBytes += numberField(now, "tot-mem");
-            subscriptions += numberField(now, "sub") + numberField(now, "psub") + numberField(now, "ssub");
+            subscriptionCount += numberField(now, "sub") + numberField(now, "psub") + numberField(now, "ssub");
             address = now.getOrDefault("addr", "");
             if (numberField(now, "idle") < idleSeconds) {
                 idleSeconds = numberField(now, "idle");
@@ -102,7 +102,7 @@ final class ClientList {
                 .map(HostAndPort::of)
                 .toList();
         var before = Parallel.askAll(answering, this::readConnections);
-        Pause.of(SAMPLE_INTERVAL);
+        Pause.sleep(SAMPLE_INTERVAL);
         return toJson(before, Parallel.askAll(answering, this::readConnections));
     }
 
@@ -128,16 +128,16 @@ final class ClientList {
             reading.connections.forEach((id, fields) -> {
                 var none = last.connections.isEmpty() ? fields : Map.<String, String>of(); // it did not answer
                 rows.computeIfAbsent(Who.of(fields), application -> new Row())
-                        .add(reading.node, last.connections.getOrDefault(id, none), fields, seconds);
+                        .addConnection(reading.node, last.connections.getOrDefault(id, none), fields, seconds);
             });
         }
-        var root = Json.object().put("total", total);
+        var root = Json.newObject().put("total", total);
         var list = root.putArray("clients");
         for (var entry : topRows(rows)) {
             var application = entry.getKey();
             var row = entry.getValue();
             list.addObject()
-                    .put("address", row.connections == 1 ? row.address : application.host)
+                    .put("address", row.connectionCount == 1 ? row.address : application.host)
                     .put("name", application.name)
                     .put("user", application.user)
                     .put(
@@ -145,12 +145,12 @@ final class ClientList {
                             row.nodes.size() == 1
                                     ? row.nodes.iterator().next().displayText()
                                     : row.nodes.size() + " nodes")
-                    .put("connections", row.connections)
+                    .put("connections", row.connectionCount)
                     .put("commands", row.commandsPerSecond)
                     .put("bytesIn", row.bytesInPerSecond)
                     .put("bytesOut", row.bytesOutPerSecond)
                     .put("memory", row.memoryBytes)
-                    .put("channels", row.subscriptions)
+                    .put("channels", row.subscriptionCount)
                     .put("command", row.lastCommand)
                     .put("idleSeconds", row.idleSeconds);
         }
@@ -161,7 +161,8 @@ final class ClientList {
     private static List<Map.Entry<Who, Row>> topRows(Map<Who, Row> rows) {
         Comparator<Map.Entry<Who, Row>> byCommands =
                 Comparator.comparingDouble(entry -> -entry.getValue().commandsPerSecond);
-        Comparator<Map.Entry<Who, Row>> byConnections = Comparator.comparingInt(entry -> -entry.getValue().connections);
+        Comparator<Map.Entry<Who, Row>> byConnections =
+                Comparator.comparingInt(entry -> -entry.getValue().connectionCount);
         var all = new ArrayList<>(rows.entrySet());
         var busy = new HashSet<>(
                 all.stream().sorted(byCommands).limit(TOP_ROW_COUNT).toList());

@@ -35,7 +35,7 @@ final class ClusterAccess {
     private volatile List<HostAndPort> nodes = List.of();
 
     /// The latest map, with which the nodes are found if no sentinel answers.
-    private volatile ClusterMap map = ClusterMap.getDefaultInstance();
+    private volatile ClusterMap latestMap = ClusterMap.getDefaultInstance();
 
     private volatile @Nullable Sentinels sentinels;
 
@@ -51,8 +51,8 @@ final class ClusterAccess {
     void discoverNodes() {
         try (var channels = new RpcChannels(options.credentials())) {
             var map = sentinels(options.credentials(), channels, READ_TIMEOUT_SECONDS)
-                    .latestMap();
-            rememberView(ClusterView.of(map, channels, READ_TIMEOUT_SECONDS));
+                    .readLatestMap();
+            rememberView(ClusterView.fetch(map, channels, READ_TIMEOUT_SECONDS));
         }
     }
 
@@ -65,7 +65,7 @@ final class ClusterAccess {
                     .forEach(ordered::add);
         }
         nodes = List.copyOf(ordered);
-        map = view.map();
+        latestMap = view.map();
     }
 
     /// The sentinels, according to the first node that answers.
@@ -77,7 +77,7 @@ final class ClusterAccess {
             known = findSentinels(options.withCredentials(credentials), channels);
             sentinels = known;
         }
-        return known.withCredentials(credentials, channels, timeoutSeconds, map);
+        return known.withCredentials(credentials, channels, timeoutSeconds, latestMap);
     }
 
     private Sentinels findSentinels(ClusterOptions cluster, RpcChannels channels) {
@@ -113,13 +113,13 @@ final class ClusterAccess {
     }
 
     /// The credentials that were given on the command line.
-    Credentials ownCredentials() {
+    Credentials commandLineCredentials() {
         return options.credentials();
     }
 
     /// Whether the credentials are no longer valid, or the user has lost permissions that the console needs. Returns
     /// false if no node answers.
-    boolean isRefused(Credentials credentials) {
+    boolean areCredentialsRefused(Credentials credentials) {
         try {
             requireAccess(credentials);
             return false;

@@ -32,7 +32,7 @@ final class ClusterMonitor implements AutoCloseable {
     private static final long READ_TIMEOUT_SECONDS = 2;
 
     /// A full check sends several requests to every process, so it runs only at this interval and after each change.
-    private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
+    private static final Duration FULL_CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /// The history has one sample per second for the last 15 minutes, and one per 20 seconds for 24 hours.
     private static final int RECENT_SAMPLE_COUNT = 900;
@@ -64,11 +64,11 @@ final class ClusterMonitor implements AutoCloseable {
     /// began.
     private @Nullable ArrayNode findings;
 
-    private String checkedSummary = "";
+    private String summaryAtLastCheck = "";
     private @Nullable ClusterView view;
-    private State state = new State(0, Json.object());
+    private State state = new State(0, Json.newObject());
     /// Whether the current state was read with earlier credentials, which the cluster may have refused.
-    private boolean isOutdated;
+    private boolean isStateFromOldCredentials;
 
     private boolean isClosed;
 
@@ -82,7 +82,7 @@ final class ClusterMonitor implements AutoCloseable {
     /// Polls the cluster with these credentials from now on. Polling starts with the first call.
     synchronized void useCredentials(Credentials login) {
         credentials = login;
-        isOutdated = true;
+        isStateFromOldCredentials = true;
         notifyAll();
     }
 
@@ -92,7 +92,7 @@ final class ClusterMonitor implements AutoCloseable {
     }
 
     /// Whether there are no credentials yet, or the last poll has failed.
-    synchronized boolean isFailing() {
+    synchronized boolean isPollingFailing() {
         return credentials == null || state.json.has("error");
     }
 
@@ -132,7 +132,7 @@ final class ClusterMonitor implements AutoCloseable {
                         sentinels = null;
                     }
                 } catch (RuntimeException e) {
-                    publishState(null, Json.object().put("error", String.valueOf(e.getMessage())));
+                    publishState(null, Json.newObject().put("error", String.valueOf(e.getMessage())));
                     access.forgetSentinels();
                     sentinels = null;
                 }
@@ -143,13 +143,13 @@ final class ClusterMonitor implements AutoCloseable {
 
     /// Publishes the state before it reads the counters, because a node may be slow to send them.
     private void pollOnce(Sentinels sentinels, RpcChannels channels, ActivityReader reader) {
-        var current = ClusterView.of(sentinels.latestMap(), channels, READ_TIMEOUT_SECONDS);
+        var current = ClusterView.fetch(sentinels.readLatestMap(), channels, READ_TIMEOUT_SECONDS);
         access.rememberView(current);
         long nowMs = System.currentTimeMillis();
         firstPollAtMs = firstPollAtMs == 0 ? nowMs : firstPollAtMs;
-        failovers.observe(current, nowMs, System.nanoTime());
+        failovers.detectFailovers(current, nowMs, System.nanoTime());
         publishState(current, clusterStateJson(current, sentinels));
-        activities = reader.read(current);
+        activities = reader.readActivityByNode(current);
         if (!activities.isEmpty()) {
             recentHistory.addSample(nowMs, activities);
             addToActivityWindow(activities);
@@ -171,11 +171,11 @@ final class ClusterMonitor implements AutoCloseable {
                 var before = awaitChange();
                 try {
                     var sentinels = access.sentinels(login, channels, READ_TIMEOUT_SECONDS);
-                    var found = Checkup.toJson(Checkup.of(sentinels, login, channels));
+                    var found = Checkup.toJson(Checkup.examineCluster(sentinels, login, channels));
                     synchronized (this) {
                         if (login == credentials) {
                             findings = found;
-                            checkedSummary = before;
+                            summaryAtLastCheck = before;
                         }
                     }
                 } catch (RuntimeException e) {
@@ -188,15 +188,15 @@ final class ClusterMonitor implements AutoCloseable {
     /// Waits until the cluster has changed since the last check, but no longer than the regular interval between
     /// checks.
     private synchronized String awaitChange() throws InterruptedException {
-        long endNs = System.nanoTime() + CHECK_INTERVAL.toNanos();
-        while (view == null || (summary(view).equals(checkedSummary) && System.nanoTime() - endNs < 0)) {
+        long endNs = System.nanoTime() + FULL_CHECK_INTERVAL.toNanos();
+        while (view == null || (clusterSummary(view).equals(summaryAtLastCheck) && System.nanoTime() - endNs < 0)) {
             wait(POLL_INTERVAL.toMillis());
         }
-        return summary(view);
+        return clusterSummary(view);
     }
 
     /// The map version and the nodes that do not answer. If this text changes, a check may have a different result.
-    private static String summary(ClusterView view) {
+    private static String clusterSummary(ClusterView view) {
         return view.map().getVersion() + " "
                 + new TreeSet<>(view.silentNodeErrors().keySet());
     }
@@ -217,7 +217,7 @@ final class ClusterMonitor implements AutoCloseable {
             }
         }
         int seconds = Math.max(1, activityWindow.size());
-        var list = Json.object().putArray("commands");
+        var list = Json.newObject().putArray("commands");
         sum.commands().entrySet().stream()
                 .sorted(Comparator.comparingLong(entry -> -entry.getValue().totalUs()))
                 .limit(SLOWEST_COMMANDS_MAX)
@@ -243,7 +243,7 @@ final class ClusterMonitor implements AutoCloseable {
         if (findings != null) {
             json.set("findings", findings);
         }
-        json.put("checking", !summary(current).equals(checkedSummary));
+        json.put("checking", !clusterSummary(current).equals(summaryAtLastCheck));
         json.set("failovers", failovers.toJson());
         json.put("since", firstPollAtMs);
         var addresses = json.putArray("sentinels");
@@ -254,7 +254,7 @@ final class ClusterMonitor implements AutoCloseable {
     private synchronized void publishState(@Nullable ClusterView current, ObjectNode json) {
         view = current == null ? view : current;
         state = new State(state.sequenceNumber + 1, json);
-        isOutdated = false;
+        isStateFromOldCredentials = false;
         notifyAll();
     }
 
@@ -263,7 +263,7 @@ final class ClusterMonitor implements AutoCloseable {
     /// @param lastSeenNumber the number of the last returned state; 0 for none
     /// @throws OperatorException if the console ends
     synchronized State awaitNextState(long lastSeenNumber) throws InterruptedException {
-        while (!isClosed && (isOutdated || state.sequenceNumber <= lastSeenNumber)) {
+        while (!isClosed && (isStateFromOldCredentials || state.sequenceNumber <= lastSeenNumber)) {
             wait();
         }
         if (isClosed) {

@@ -18,11 +18,11 @@ import tools.jackson.databind.node.ArrayNode;
 
 /// The server's table of commands, for completion and help on the command line.
 final class CommandDocs {
-    private final Credentials ownCredentials;
+    private final Credentials consoleCredentials;
 
-    /// @param ownCredentials those with which the console was started
-    CommandDocs(Credentials ownCredentials) {
-        this.ownCredentials = ownCredentials;
+    /// @param consoleCredentials those with which the console was started
+    CommandDocs(Credentials consoleCredentials) {
+        this.consoleCredentials = consoleCredentials;
     }
 
     /// Runs a subcommand of COMMAND. Many users may not run it, but its replies are the same for everybody and contain
@@ -31,24 +31,24 @@ final class CommandDocs {
     Object runSubcommand(Session session, Object... arguments) {
         var words = Stream.concat(Stream.of("COMMAND"), Stream.of(arguments)).toArray();
         try {
-            return run(session, ownCredentials, words);
+            return callAnyMaster(session, consoleCredentials, words);
         } catch (OperatorException e) {
             if (!ClusterAccess.isAuthError(e)) {
                 throw e;
             }
-            return run(session, session.credentials, words);
+            return callAnyMaster(session, session.credentials, words);
         }
     }
 
-    private static @Nullable Object run(Session session, Credentials credentials, Object[] words) {
+    private static @Nullable Object callAnyMaster(Session session, Credentials credentials, Object[] words) {
         try (var resp = new ServerConnection(Nodes.anyMaster(session.monitor.view()), credentials)) {
-            return Replies.of(resp, words);
+            return Replies.callOrThrow(resp, words);
         }
     }
 
     /// All commands and subcommands with their summary and syntax.
     JsonNode allCommandsJson(Session session) {
-        var root = Json.object();
+        var root = Json.newObject();
         addCommands(asList(runSubcommand(session, "DOCS")), root.putArray("commands"));
         return root;
     }

@@ -44,21 +44,21 @@ final class CommandLine {
         var rules = lookUpRules(words);
         rules.requireAllowed(isReadOnly);
         if (isReadOnly && rules.name().equals("config|get")) {
-            requireNoSecret(words);
+            refuseReadingPasswords(words);
         }
         var chosen = body.path("node").asString("");
         var node = chosen.isEmpty()
-                ? nodeOfKey(words)
+                ? chooseTargetNode(words)
                 : HostAndPort.of(session.monitor.view().findNode(chosen));
-        var result = Json.object().put("node", node.displayText());
-        var warning = rules.warning();
+        var result = Json.newObject().put("node", node.displayText());
+        var warning = rules.confirmationWarning();
         return warning == null || body.path("confirmed").asBoolean(false)
                 ? send(node, rules.name(), words, result)
                 : result.put("warning", warning);
     }
 
     /// Refuses CONFIG GET of a password, with which the user could write in another way. A pattern may match one.
-    private static void requireNoSecret(List<byte[]> words) {
+    private static void refuseReadingPasswords(List<byte[]> words) {
         if (words.stream()
                 .map(Replies::displayText)
                 .anyMatch(name -> Config.isSecret(name) || name.equalsIgnoreCase("user") || !name.matches("[\\w-]+"))) {
@@ -90,7 +90,7 @@ final class CommandLine {
         return new CommandRules(Replies.displayText(info.getFirst()), flags);
     }
 
-    private HostAndPort nodeOfKey(List<byte[]> words) {
+    private HostAndPort chooseTargetNode(List<byte[]> words) {
         var question = new ArrayList<Object>(List.of("GETKEYS"));
         question.addAll(words);
         List<?> keys;
@@ -113,7 +113,7 @@ final class CommandLine {
             var reader = resp.sendForStreaming(words.toArray(byte[][]::new)).replyReader();
             var received = reader.readAtMost(REPLY_BYTES_MAX);
             var reply = isReadOnly ? PasswordHashes.hide(command, received) : received;
-            return result.put("reply", ReplyText.of(reply))
+            return result.put("reply", ReplyText.formatReply(reply))
                     .put("failed", reply instanceof ReplyReader.Status status && status.isError())
                     .put("cut", reader.isTruncated());
         } catch (SocketTimeoutException e) {

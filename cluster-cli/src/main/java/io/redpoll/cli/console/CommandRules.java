@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 record CommandRules(String name, List<String> flags) {
     /// Commands that change nothing, although they lack the flag `readonly`. A command that is added to the server
     /// later counts as a change until it is listed here.
-    private static final Set<String> INSPECTING_COMMANDS = parseNames("""
+    private static final Set<String> HARMLESS_COMMANDS = parseNames("""
             ping echo time info role lastsave command command|count command|docs command|getkeys
             command|getkeysandflags command|info command|list config|get module|list
             acl|cat acl|dryrun acl|genpass acl|getuser acl|list acl|users acl|whoami
@@ -56,15 +56,15 @@ record CommandRules(String name, List<String> flags) {
         if (STREAMING_COMMANDS.contains(name)) {
             throw new OperatorException("the command line shows only one reply: use the page Monitor or redis-cli");
         }
-        if (isReadOnly && !isInspecting() && (!flags.contains("readonly") || SCRIPT_COMMANDS.contains(name))) {
+        if (isReadOnly && !isHarmless() && (!flags.contains("readonly") || SCRIPT_COMMANDS.contains(name))) {
             throw new OperatorException("the console was started with --read-only");
         }
     }
 
     /// Why the user must confirm the command; null if it runs at once.
     @Nullable
-    String warning() {
-        if (isInspecting()) {
+    String confirmationWarning() {
+        if (isHarmless()) {
             return null;
         }
         if (SCRIPT_COMMANDS.contains(name)) {
@@ -78,7 +78,7 @@ record CommandRules(String name, List<String> flags) {
                 : "This command can delete data, change the cluster or disturb its clients.";
     }
 
-    private boolean isInspecting() {
-        return INSPECTING_COMMANDS.contains(name) || name.endsWith("|help");
+    private boolean isHarmless() {
+        return HARMLESS_COMMANDS.contains(name) || name.endsWith("|help");
     }
 }

@@ -28,7 +28,7 @@ final class CommandSampler {
     private static final int COMMANDS_PER_SECOND_MAX = 200;
 
     private static final int LINE_BYTES_MAX = 500;
-    private static final Duration SECOND = Duration.ofSeconds(1);
+    private static final Duration ONE_SECOND = Duration.ofSeconds(1);
 
     /// How soon a thread notices that it must end.
     private static final int READ_TIMEOUT_MS = 250;
@@ -48,7 +48,7 @@ final class CommandSampler {
     /// Sends an event every second, and one with `done` at the end.
     ///
     /// @param node the address of a node; empty for all masters
-    void run(String node, Duration time, ConsoleApi.Events events) throws IOException {
+    void streamSamples(String node, Duration time, ConsoleApi.Events events) throws IOException {
         var view = session.monitor.view();
         var nodes = node.isEmpty()
                 ? Nodes.masterIds(view)
@@ -59,18 +59,18 @@ final class CommandSampler {
                 if (view.status(id) == null) {
                     silentNodes.add(view.address(id));
                 } else {
-                    tasks.begin(() ->
+                    tasks.submit(() ->
                             watchNode(view.address(id), Math.max(1, COMMANDS_PER_SECOND_MAX / nodes.size()), endNs));
                 }
             }
             tasks.awaitAll(() -> sendQueuedCommands(events));
         }
-        events.send(Json.object().put("done", true));
+        events.send(Json.newObject().put("done", true));
     }
 
     private void sendQueuedCommands(ConsoleApi.Events events) {
         session.markUsed();
-        var event = Json.object().put("sampled", hasSkippedCommands);
+        var event = Json.newObject().put("sampled", hasSkippedCommands);
         var commands = event.putArray("commands");
         for (int left = unsentCommands.size(); left > 0; left--) {
             commands.add(unsentCommands.remove());
@@ -100,13 +100,13 @@ final class CommandSampler {
             long beganNs = System.nanoTime();
             int count = 0;
             while (System.nanoTime() - endNs < 0 && !Thread.currentThread().isInterrupted()) {
-                if (System.nanoTime() - beganNs > SECOND.toNanos()) {
+                if (System.nanoTime() - beganNs > ONE_SECOND.toNanos()) {
                     beganNs = System.nanoTime();
                     count = 0;
                 }
                 if (readCommand(node, replies) && ++count == perSecond) {
                     hasSkippedCommands = true;
-                    return SECOND.minusNanos(Math.min(SECOND.toNanos(), System.nanoTime() - beganNs));
+                    return ONE_SECOND.minusNanos(Math.min(ONE_SECOND.toNanos(), System.nanoTime() - beganNs));
                 }
             }
             return Duration.ZERO;
@@ -124,7 +124,7 @@ final class CommandSampler {
             }
             var line = MONITOR_LINE.matcher(ReplyText.displayText(status));
             return line.matches()
-                    && unsentCommands.offer(Json.object()
+                    && unsentCommands.offer(Json.newObject()
                             .put("time", Double.parseDouble(line.group(1)))
                             .put("node", node.displayText())
                             .put("client", line.group(2))

@@ -1,6 +1,6 @@
 package io.redpoll.cli.console;
 
-import static io.redpoll.cli.terminal.Json.object;
+import static io.redpoll.cli.terminal.Json.newObject;
 
 import io.redpoll.cli.activity.CommandLog;
 import io.redpoll.cli.activity.CommandLog.Reason;
@@ -30,9 +30,9 @@ final class ConsoleApi {
     private static final int WATCH_SECONDS_MAX = 60;
 
     /// How many searches for keys and monitors may run at once, for all users, because each puts load on the nodes.
-    private static final int SEARCHES_MAX = 4;
+    private static final int CONCURRENT_SEARCHES_MAX = 4;
 
-    private final Semaphore searchPermits = new Semaphore(SEARCHES_MAX);
+    private final Semaphore searchPermits = new Semaphore(CONCURRENT_SEARCHES_MAX);
     private final Sessions sessions;
     private final Operations operations;
     private final CommandDocs docs;
@@ -57,7 +57,7 @@ final class ConsoleApi {
     ConsoleApi(ClusterAccess cluster, OperationLimits limits, boolean isReadOnly) {
         sessions = new Sessions(cluster);
         operations = new Operations(cluster, limits);
-        docs = new CommandDocs(cluster.ownCredentials());
+        docs = new CommandDocs(cluster.commandLineCredentials());
         this.isReadOnly = isReadOnly;
     }
 
@@ -68,7 +68,8 @@ final class ConsoleApi {
     JsonNode handleRead(Session session, String name, Map<String, String> query) {
         return switch (name) {
             case "session" ->
-                object().put("user", session.user)
+                newObject()
+                        .put("user", session.user)
                         .put("token", session.csrfToken)
                         .put("readOnly", isReadOnly);
             case "hot-keys" -> hotKeys(session, watchDuration(query));
@@ -102,7 +103,7 @@ final class ConsoleApi {
     }
 
     private static JsonNode loggedCommands(Session session, Reason... reasons) {
-        return CommandLog.of(session.monitor.view(), session.credentials, COMMANDS_SHOWN_MAX, reasons)
+        return CommandLog.readFromAllNodes(session.monitor.view(), session.credentials, COMMANDS_SHOWN_MAX, reasons)
                 .toJson();
     }
 
@@ -124,14 +125,16 @@ final class ConsoleApi {
     private void runSearch(Session session, String name, Map<String, String> query, Events events)
             throws IOException, InterruptedException {
         if (!searchPermits.tryAcquire()) {
-            throw new OperatorException(SEARCHES_MAX + " searches and monitors are running already: try again later");
+            throw new OperatorException(
+                    CONCURRENT_SEARCHES_MAX + " searches and monitors are running already: try again later");
         }
         try {
             switch (name) {
                 case "large-keys" -> streamKeyScan(session, Order.LARGEST, events);
                 case "expiring-keys" -> streamKeyScan(session, Order.FIRST_TO_EXPIRE, events);
                 default ->
-                    new CommandSampler(session).run(query.getOrDefault("node", ""), watchDuration(query), events);
+                    new CommandSampler(session)
+                            .streamSamples(query.getOrDefault("node", ""), watchDuration(query), events);
             }
         } finally {
             searchPermits.release();
@@ -182,7 +185,7 @@ final class ConsoleApi {
         var found =
                 KeyScan.search(session.monitor.view(), session.credentials, order, KEYS_SHOWN_MAX, (scanned, keys) -> {
                     session.markUsed();
-                    var event = object().put("scanned", scanned);
+                    var event = newObject().put("scanned", scanned);
                     event.set("keys", KeysCommand.toJson(keys));
                     events.sendOrCancel(event);
                 });
@@ -199,8 +202,8 @@ final class ConsoleApi {
         return switch (name) {
             case "failover" -> failover(session, body.path("node").asString(""));
             case "change-key" -> new KeyEditor(session).applyChange(body);
-            case "plan" -> operations.plan(session, body);
-            case "operate" -> operations.start(session, body);
+            case "plan" -> operations.planOperation(session, body);
+            case "operate" -> operations.startOperation(session, body);
             default -> throw new OperatorException("unknown change: " + name);
         };
     }
@@ -209,7 +212,7 @@ final class ConsoleApi {
     private static JsonNode failover(Session session, String replica) {
         var node = session.monitor.view().findNode(replica); // no other process receives the password
         try (var resp = new ServerConnection(HostAndPort.of(node), session.credentials)) {
-            return object().put("reply", Replies.requireNoError(resp.call(List.of("CLUSTER", "FAILOVER"))));
+            return newObject().put("reply", Replies.requireNoError(resp.call(List.of("CLUSTER", "FAILOVER"))));
         }
     }
 }

@@ -80,8 +80,8 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
     public void answer(HttpExchange exchange) throws IOException {
         SECURITY_HEADERS.forEach(exchange::setHeader);
         var path = exchange.path();
-        if (!isOwnHost(exchange)) {
-            sendJson(exchange, 403, error("unknown host name: start the console with --host NAME to allow it"));
+        if (!hasAllowedHostHeader(exchange)) {
+            sendJson(exchange, 403, errorJson("unknown host name: start the console with --host NAME to allow it"));
         } else if (path.startsWith("/api/")) {
             exchange.setHeader("Cache-Control", "no-store");
             serveApi(exchange, path.substring("/api/".length()));
@@ -92,7 +92,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
 
     /// Whether the `Host` header names this console. Other names must be refused, because another site could point its
     /// own DNS name at this machine (DNS rebinding).
-    private boolean isOwnHost(HttpExchange exchange) {
+    private boolean hasAllowedHostHeader(HttpExchange exchange) {
         var header = exchange.header("Host");
         var host = header == null ? "" : header.replaceFirst(":\\d+$", "").toLowerCase(Locale.ROOT);
         return host.equals("localhost")
@@ -105,7 +105,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         var type = files.mimeType(path);
         var content = type == null ? null : files.gzippedContent(path);
         if (type == null || content == null) {
-            sendJson(exchange, 404, error("not found"));
+            sendJson(exchange, 404, errorJson("not found"));
             return;
         }
         exchange.setHeader("Content-Type", type);
@@ -120,18 +120,18 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         var session = consoleApi.sessions().find(id);
         try {
             if (!isSameOrigin(exchange)) {
-                sendJson(exchange, 403, error("a page of another site sent this request"));
+                sendJson(exchange, 403, errorJson("a page of another site sent this request"));
             } else if (name.equals("login") && isPost) {
                 logIn(exchange, id);
             } else if (session == null && name.equals("session")) {
-                sendJson(exchange, 200, Json.object());
+                sendJson(exchange, 200, Json.newObject());
             } else if (session == null) {
-                sendJson(exchange, 401, error("not logged in"));
+                sendJson(exchange, 401, errorJson("not logged in"));
             } else if (isPost && !hasCsrfToken(exchange, session)) {
-                sendJson(exchange, 403, error("the token is missing: load the page again"));
+                sendJson(exchange, 403, errorJson("the token is missing: load the page again"));
             } else if (name.equals("logout") && isPost) {
                 consoleApi.sessions().logOut(id);
-                sendJson(exchange, 200, Json.object());
+                sendJson(exchange, 200, Json.newObject());
             } else if (isPost) {
                 sendJson(exchange, 200, consoleApi.handleChange(session, name, parseBody(exchange, REQUEST_BYTES_MAX)));
             } else if (consoleApi.isStream(name)) {
@@ -140,12 +140,12 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
                 sendJson(exchange, 200, consoleApi.handleRead(session, name, parseQuery(exchange)));
             }
         } catch (OperatorException | JacksonException e) {
-            sendJson(exchange, 422, error(String.valueOf(e.getMessage())));
+            sendJson(exchange, 422, errorJson(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException e) {
             if (!exchange.hasResponseBegun()) {
-                sendJson(exchange, 400, error("the request cannot be answered: " + e));
+                sendJson(exchange, 400, errorJson("the request cannot be answered: " + e));
             }
         }
     }
@@ -163,7 +163,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         var secure = origin != null && origin.startsWith("https:") ? "; Secure" : "";
         exchange.setHeader(
                 "Set-Cookie", cookieName(exchange) + "=" + id + "; Path=/; HttpOnly; SameSite=Strict" + secure);
-        sendJson(exchange, 200, Json.object());
+        sendJson(exchange, 200, Json.newObject());
     }
 
     /// Browsers send the cookies of all ports of a host, so consoles of several clusters need different names.
@@ -206,7 +206,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         if (bytes == null || bytes.length > bytesMax) {
             throw new OperatorException("the request is larger than " + bytesMax / 1024 + " KiB");
         }
-        return bytes.length == 0 ? Json.object() : MAPPER.readTree(bytes);
+        return bytes.length == 0 ? Json.newObject() : MAPPER.readTree(bytes);
     }
 
     private static Map<String, String> parseQuery(HttpExchange exchange) {
@@ -233,7 +233,7 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
             consoleApi.handleStream(
                     session, name, parseQuery(exchange), event -> sendEvent(exchange, "message", event));
         } catch (OperatorException e) {
-            sendEvent(exchange, "failure", error(String.valueOf(e.getMessage())));
+            sendEvent(exchange, "failure", errorJson(String.valueOf(e.getMessage())));
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
         }
@@ -248,8 +248,8 @@ final class ConsoleServer implements HttpListener.Handler, AutoCloseable {
         exchange.sendResponse(code, json.toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    private static ObjectNode error(@Nullable String text) {
-        return Json.object().put("error", text);
+    private static ObjectNode errorJson(@Nullable String text) {
+        return Json.newObject().put("error", text);
     }
 
     @Override

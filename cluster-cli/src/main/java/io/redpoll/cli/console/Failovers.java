@@ -14,10 +14,10 @@ import tools.jackson.databind.node.ArrayNode;
 /// The failovers that the console has seen since it began to poll, each with an upper bound on the time for which the
 /// shard had no master.
 final class Failovers {
-    private static final int COUNT_MAX = 20;
+    private static final int RECENT_FAILOVERS_MAX = 20;
 
     private record Failover(
-            long atMs, String shard, String oldMaster, String newMaster, long withoutMasterMs, Loss loss) {}
+            long atMs, String shard, String oldMaster, String newMaster, long withoutMasterMs, Loss lostWrites) {}
 
     /// The writes that a former master undoes when it follows its successor.
     private static final class Loss {
@@ -36,7 +36,7 @@ final class Failovers {
             this.undoneBytesBefore = undoneBytesBefore;
         }
 
-        void observe(ClusterView view) {
+        void updateUndoneBytes(ClusterView view) {
             var status = view.status(formerMasterId);
             isFinal |= status != null && status.getRole() == Role.MASTER;
             if (!isFinal && status != null && status.getLinkUp()) {
@@ -60,7 +60,7 @@ final class Failovers {
     ///
     /// @param nowMs the current time in milliseconds since 1970
     /// @param nowNs the current time by the monotonic clock
-    void observe(ClusterView view, long nowMs, long nowNs) {
+    void detectFailovers(ClusterView view, long nowMs, long nowNs) {
         long beforeNs = lastObservedNs == null ? nowNs : lastObservedNs;
         lastObservedNs = nowNs;
         for (var shard : view.map().getShardsList()) {
@@ -80,16 +80,16 @@ final class Failovers {
                         view.address(shard.getMaster()).displayText(),
                         TimeUnit.NANOSECONDS.toMillis(nowNs - (since == null ? beforeNs : since)),
                         new Loss(former, undoneBytesByMaster.getOrDefault(former, 0L))));
-                if (recentFailovers.size() > COUNT_MAX) {
+                if (recentFailovers.size() > RECENT_FAILOVERS_MAX) {
                     recentFailovers.removeLast();
                 }
             }
         }
-        recentFailovers.forEach(failover -> failover.loss.observe(view));
+        recentFailovers.forEach(failover -> failover.lostWrites.updateUndoneBytes(view));
     }
 
     ArrayNode toJson() {
-        var list = Json.object().putArray("failovers");
+        var list = Json.newObject().putArray("failovers");
         for (var each : recentFailovers) {
             var entry = list.addObject()
                     .put("at", each.atMs)
@@ -97,8 +97,8 @@ final class Failovers {
                     .put("from", each.oldMaster)
                     .put("to", each.newMaster)
                     .put("withoutMasterMs", each.withoutMasterMs);
-            if (each.loss.undoneBytes != null) {
-                entry.put("undoneBytes", each.loss.undoneBytes);
+            if (each.lostWrites.undoneBytes != null) {
+                entry.put("undoneBytes", each.lostWrites.undoneBytes);
             }
         }
         return list;

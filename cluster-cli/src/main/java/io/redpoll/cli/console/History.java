@@ -48,7 +48,7 @@ final class History {
     /// array for each metric, an array of the times in seconds, and `count`, the number of samples so far. A value
     /// is null if it is unknown for any of the nodes.
     synchronized ObjectNode samplesSince(long seenCount, Collection<String> nodes) {
-        var json = Json.object().put("count", sampleCount);
+        var json = Json.newObject().put("count", sampleCount);
         long first = Math.max(seenCount, sampleCount - timesMs.length);
         var times = json.putArray("time");
         for (long i = first; i < sampleCount; i++) {

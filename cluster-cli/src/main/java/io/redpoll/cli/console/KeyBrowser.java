@@ -24,11 +24,11 @@ final class KeyBrowser {
     private static final int SCAN_COUNT = 500;
     private static final int PAGE_ELEMENTS_MAX = 100;
     private static final long PAGE_BYTES_MAX = 4 << 20;
-    private static final String NO_ACCESS = "no access";
+    private static final String NO_ACCESS_TEXT = "no access";
     private static final int TEXT_BYTES_MAX = 16 << 10;
 
     /// So many pending entries are shown for a group, and for so many groups.
-    private static final int PENDING_MAX = 20;
+    private static final int PENDING_ENTRIES_SHOWN_MAX = 20;
 
     /// A search returns after this time, even if it has found nothing, and continues with the next request.
     private static final long SEARCH_TIMEOUT_NS = 500_000_000;
@@ -54,9 +54,9 @@ final class KeyBrowser {
         int shard = Integer.parseInt(place[0]);
         var position = place[1];
         var match = toScanPattern(wanted);
-        var root = Json.object();
+        var root = Json.newObject();
         var list = root.putArray("keys");
-        var exact = cursor == null && !wanted.isEmpty() ? lookUp(wanted.getBytes(UTF_8)) : null;
+        var exact = cursor == null && !wanted.isEmpty() ? lookUpExactKey(wanted.getBytes(UTF_8)) : null;
         if (exact != null) {
             list.add(exact);
             return root.put("cursor", START_CURSOR);
@@ -105,7 +105,7 @@ final class KeyBrowser {
     }
 
     /// The key with this name; null if there is none, or if its master does not answer or refuses the command.
-    private @Nullable ObjectNode lookUp(byte[] key) {
+    private @Nullable ObjectNode lookUpExactKey(byte[] key) {
         var view = session.monitor.view();
         try {
             var master = Nodes.masterIdOf(view, key);
@@ -129,10 +129,10 @@ final class KeyBrowser {
         resp.send(Pipeline.toArguments("PTTL", key));
         resp.send(Pipeline.toArguments("MEMORY", "USAGE", key));
         var replies = resp.readReplies(3);
-        return Json.object()
+        return Json.newObject()
                 .put("key", KeyName.displayText(key))
-                .put("id", KeyName.of(key).id())
-                .put("type", String.valueOf(replies.get(0)).replaceFirst("^\\(error\\) NOPERM.*", NO_ACCESS))
+                .put("id", KeyName.of(key).urlSafeId())
+                .put("type", String.valueOf(replies.get(0)).replaceFirst("^\\(error\\) NOPERM.*", NO_ACCESS_TEXT))
                 .put("ttlMs", replies.get(1) instanceof Long ttl ? ttl : -1)
                 .put("bytes", replies.get(2) instanceof Long bytes ? bytes : 0);
     }
@@ -146,7 +146,7 @@ final class KeyBrowser {
             var root = readSummary(resp, key);
             root.put("node", resp.address().displayText());
             switch (root.get("type").asString()) {
-                case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
+                case NO_ACCESS_TEXT -> throw new OperatorException("this user has no access to the key");
                 case "none" -> throw new OperatorException("the key does not exist any more");
                 case "string" -> putString(resp, key, root);
                 case "list" -> putPageByIndex(resp, key, from, root, "LLEN", "LRANGE", 1);
@@ -167,9 +167,9 @@ final class KeyBrowser {
         try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             var root = readSummary(resp, key);
             switch (root.get("type").asString()) {
-                case NO_ACCESS -> throw new OperatorException("this user has no access to the key");
-                case "hash" -> putPair(root, element, Replies.of(resp, "HGET", key, element));
-                case "zset" -> putPair(root, element, Replies.of(resp, "ZSCORE", key, element));
+                case NO_ACCESS_TEXT -> throw new OperatorException("this user has no access to the key");
+                case "hash" -> putElementRow(root, element, Replies.callOrThrow(resp, "HGET", key, element));
+                case "zset" -> putElementRow(root, element, Replies.callOrThrow(resp, "ZSCORE", key, element));
                 case "set" ->
                     putRows(root, callForNumber(resp, "SISMEMBER", key, element) > 0 ? List.of(element) : List.of(), 1);
                 default -> throw new OperatorException("the key was deleted, or has another type now");
@@ -178,7 +178,7 @@ final class KeyBrowser {
         }
     }
 
-    private static void putPair(ObjectNode to, byte[] element, @Nullable Object value) {
+    private static void putElementRow(ObjectNode to, byte[] element, @Nullable Object value) {
         putRows(to, value == null ? List.of() : List.of(element, value), 2);
     }
 
@@ -262,12 +262,12 @@ final class KeyBrowser {
     /// so it cannot be changed.
     private static ObjectNode cellJson(byte[] element) {
         if (element.length > TEXT_BYTES_MAX) {
-            return Json.object().put("text", KeyName.displayText(Arrays.copyOf(element, TEXT_BYTES_MAX)) + "…");
+            return Json.newObject().put("text", KeyName.displayText(Arrays.copyOf(element, TEXT_BYTES_MAX)) + "…");
         }
         var name = KeyName.of(element);
-        return Json.object()
+        return Json.newObject()
                 .put("text", name.displayText())
-                .put("id", name.id())
+                .put("id", name.urlSafeId())
                 .put("quoted", !name.displayText().equals(new String(element, UTF_8)));
     }
 
@@ -290,8 +290,9 @@ final class KeyBrowser {
         var pending = to.putArray("pending");
         for (var each : (List<?>) callNonNull(resp, "XINFO", "GROUPS", key)) {
             groups.add(Replies.fieldsToJson((List<?>) each));
-            if (groups.size() <= PENDING_MAX && ((List<?>) each).get(1) instanceof byte[] group) {
-                for (var entry : (List<?>) callNonNull(resp, "XPENDING", key, group, "-", "+", PENDING_MAX)) {
+            if (groups.size() <= PENDING_ENTRIES_SHOWN_MAX && ((List<?>) each).get(1) instanceof byte[] group) {
+                for (var entry :
+                        (List<?>) callNonNull(resp, "XPENDING", key, group, "-", "+", PENDING_ENTRIES_SHOWN_MAX)) {
                     var row = pending.addArray().add(displayText(group));
                     ((List<?>) entry).forEach(field -> row.add(displayText(field)));
                 }
@@ -316,7 +317,7 @@ final class KeyBrowser {
     ///
     /// @throws OperatorException if the node refuses, or if the reply is nil
     private static Object callNonNull(ServerConnection resp, Object... words) {
-        var reply = Replies.of(resp, words);
+        var reply = Replies.callOrThrow(resp, words);
         if (reply == null) {
             throw new OperatorException("the key does not exist any more");
         }

@@ -36,13 +36,13 @@ final class KeyEditor {
         try (var resp = new ServerConnection(Nodes.masterOf(session.monitor.view(), key), session.credentials)) {
             switch (body.path("change").asString("")) {
                 case "text" -> replaceText(resp, key, body);
-                case "delete" -> Replies.of(resp, "UNLINK", key);
+                case "delete" -> Replies.callOrThrow(resp, "UNLINK", key);
                 case "add-element" -> addElement(resp, key, body);
                 case "replace-element" -> replaceElement(resp, key, body);
                 case "delete-element" -> deleteElement(resp, key, body);
                 default -> throw new OperatorException("unknown change");
             }
-            return Json.object();
+            return Json.newObject();
         }
     }
 
@@ -52,24 +52,26 @@ final class KeyEditor {
         }
         var text = body.path("text").asString("").getBytes(UTF_8);
         var old = body.path("old").asString("").getBytes(UTF_8);
-        requireSuccess(Replies.of(resp, "SET", key, text, "IFEQ", old, "KEEPTTL"), VALUE_CHANGED_ERROR);
+        requireSuccess(Replies.callOrThrow(resp, "SET", key, text, "IFEQ", old, "KEEPTTL"), VALUE_CHANGED_ERROR);
     }
 
     private static void addElement(ServerConnection resp, byte[] key, JsonNode body) {
         var first = newValue(body, 0);
         requireSuccess(
-                Replies.of(resp, "EXISTS", key),
+                Replies.callOrThrow(resp, "EXISTS", key),
                 VALUE_CHANGED_ERROR); // a new key would not have the expiry of the old one
         switch (body.path("type").asString("")) {
             case "hash" ->
-                requireSuccess(Replies.of(resp, "HSETNX", key, first, newValue(body, 1)), ELEMENT_EXISTS_ERROR);
-            case "list" -> requireSuccess(Replies.of(resp, "RPUSHX", key, first), VALUE_CHANGED_ERROR);
-            case "set" -> requireSuccess(Replies.of(resp, "SADD", key, first), ELEMENT_EXISTS_ERROR);
+                requireSuccess(
+                        Replies.callOrThrow(resp, "HSETNX", key, first, newValue(body, 1)), ELEMENT_EXISTS_ERROR);
+            case "list" -> requireSuccess(Replies.callOrThrow(resp, "RPUSHX", key, first), VALUE_CHANGED_ERROR);
+            case "set" -> requireSuccess(Replies.callOrThrow(resp, "SADD", key, first), ELEMENT_EXISTS_ERROR);
             case "zset" ->
-                requireSuccess(Replies.of(resp, "ZADD", key, "NX", newValue(body, 1), first), ELEMENT_EXISTS_ERROR);
+                requireSuccess(
+                        Replies.callOrThrow(resp, "ZADD", key, "NX", newValue(body, 1), first), ELEMENT_EXISTS_ERROR);
             case "stream" ->
                 requireSuccess(
-                        Replies.of(resp, "XADD", key, "NOMKSTREAM", "*", first, newValue(body, 1)),
+                        Replies.callOrThrow(resp, "XADD", key, "NOMKSTREAM", "*", first, newValue(body, 1)),
                         VALUE_CHANGED_ERROR);
             default -> throw new OperatorException("this type has no elements");
         }
@@ -83,33 +85,33 @@ final class KeyEditor {
                 runIfUnchanged(
                         resp,
                         key,
-                        () -> replyEquals(oldValue(body, 1), Replies.of(resp, "HGET", key, old)),
+                        () -> replyEquals(oldValue(body, 1), Replies.callOrThrow(resp, "HGET", key, old)),
                         List.of(List.of("HSETEX", key, "KEEPTTL", "FIELDS", 1, old, newValue(body, 1))));
             case "list" ->
                 runIfUnchanged(
                         resp,
                         key,
-                        () -> replyEquals(old, Replies.of(resp, "LINDEX", key, index)),
+                        () -> replyEquals(old, Replies.callOrThrow(resp, "LINDEX", key, index)),
                         List.of(List.of("LSET", key, index, newValue(body, 0))));
             case "set" -> replaceMember(resp, key, old, newValue(body, 0));
             case "zset" ->
                 runIfUnchanged(
                         resp,
                         key,
-                        () -> replyEquals(oldValue(body, 1), Replies.of(resp, "ZSCORE", key, old)),
+                        () -> replyEquals(oldValue(body, 1), Replies.callOrThrow(resp, "ZSCORE", key, old)),
                         List.of(List.of("ZADD", key, newValue(body, 1), old)));
             default -> throw new OperatorException("elements of this type cannot be changed");
         }
     }
 
     private static void replaceMember(ServerConnection resp, byte[] key, byte[] old, byte[] member) {
-        if (isSuccess(Replies.of(resp, "SISMEMBER", key, member))) {
+        if (isSuccess(Replies.callOrThrow(resp, "SISMEMBER", key, member))) {
             throw new OperatorException(ELEMENT_EXISTS_ERROR);
         }
         runIfUnchanged(
                 resp,
                 key,
-                () -> isSuccess(Replies.of(resp, "SISMEMBER", key, old)),
+                () -> isSuccess(Replies.callOrThrow(resp, "SISMEMBER", key, old)),
                 // In this order, the set is never empty, so it keeps its expiry.
                 List.of(List.of("SADD", key, member), List.of("SREM", key, old)));
     }
@@ -117,10 +119,10 @@ final class KeyEditor {
     private static void deleteElement(ServerConnection resp, byte[] key, JsonNode body) {
         var old = oldValue(body, 0);
         switch (body.path("type").asString("")) {
-            case "hash" -> requireSuccess(Replies.of(resp, "HDEL", key, old), VALUE_CHANGED_ERROR);
-            case "set" -> requireSuccess(Replies.of(resp, "SREM", key, old), VALUE_CHANGED_ERROR);
-            case "zset" -> requireSuccess(Replies.of(resp, "ZREM", key, old), VALUE_CHANGED_ERROR);
-            case "stream" -> requireSuccess(Replies.of(resp, "XDEL", key, old), VALUE_CHANGED_ERROR);
+            case "hash" -> requireSuccess(Replies.callOrThrow(resp, "HDEL", key, old), VALUE_CHANGED_ERROR);
+            case "set" -> requireSuccess(Replies.callOrThrow(resp, "SREM", key, old), VALUE_CHANGED_ERROR);
+            case "zset" -> requireSuccess(Replies.callOrThrow(resp, "ZREM", key, old), VALUE_CHANGED_ERROR);
+            case "stream" -> requireSuccess(Replies.callOrThrow(resp, "XDEL", key, old), VALUE_CHANGED_ERROR);
             case "list" -> {
                 // LREM finds an element by its value, which other elements may have too.
                 long index = body.path("index").asLong(0);
@@ -128,7 +130,7 @@ final class KeyEditor {
                 runIfUnchanged(
                         resp,
                         key,
-                        () -> replyEquals(old, Replies.of(resp, "LINDEX", key, index)),
+                        () -> replyEquals(old, Replies.callOrThrow(resp, "LINDEX", key, index)),
                         List.of(List.of("LSET", key, index, unique), List.of("LREM", key, 1, unique)));
             }
             default -> throw new OperatorException("this type has no elements");
@@ -139,12 +141,12 @@ final class KeyEditor {
     private static void runIfUnchanged(
             ServerConnection resp, byte[] key, BooleanSupplier isUnchanged, List<List<Object>> commands) {
         for (int attempt = 0; attempt < TRANSACTION_ATTEMPTS_MAX; attempt++) {
-            Replies.of(resp, "WATCH", key);
+            Replies.callOrThrow(resp, "WATCH", key);
             if (!isUnchanged.getAsBoolean()) {
                 throw new OperatorException(VALUE_CHANGED_ERROR);
             }
-            Replies.of(resp, "MULTI");
-            commands.forEach(command -> Replies.of(resp, command.toArray()));
+            Replies.callOrThrow(resp, "MULTI");
+            commands.forEach(command -> Replies.callOrThrow(resp, command.toArray()));
             var reply = resp.call(List.of("EXEC"));
             if (reply != null) {
                 Replies.requireNoError(reply);

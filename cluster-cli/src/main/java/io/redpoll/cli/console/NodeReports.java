@@ -28,7 +28,7 @@ final class NodeReports {
     private static final int SLOTS_MAX = 20;
 
     /// Of a node's list of channels; enough for about a thousand.
-    private static final int CHANNELS_BYTES_MAX = 64 << 10;
+    private static final int CHANNEL_LIST_BYTES_MAX = 64 << 10;
 
     private static final Set<String> SLOT_METRICS =
             Set.of("key-count", "cpu-usec", "network-bytes-in", "network-bytes-out");
@@ -41,8 +41,8 @@ final class NodeReports {
             var rows = new ArrayList<ObjectNode>();
             addChannels(session, resp, "", rows);
             addChannels(session, resp, "SHARD", rows);
-            if (Replies.of(resp, "PUBSUB", "NUMPAT") instanceof Long patterns && patterns > 0) {
-                rows.add(Json.object().put("kind", "patterns").put("subscribers", patterns));
+            if (Replies.callOrThrow(resp, "PUBSUB", "NUMPAT") instanceof Long patterns && patterns > 0) {
+                rows.add(Json.newObject().put("kind", "patterns").put("subscribers", patterns));
             }
             return rows;
         });
@@ -51,10 +51,10 @@ final class NodeReports {
     private static void addChannels(Session session, ServerConnection resp, String prefix, List<ObjectNode> to) {
         var words = new ArrayList<Object>(List.of("PUBSUB", prefix + "NUMSUB"));
         words.addAll(readChannelNames(session, resp.address(), prefix + "CHANNELS"));
-        var counts = asList(Replies.of(resp, words.toArray()));
+        var counts = asList(Replies.callOrThrow(resp, words.toArray()));
         for (int i = 0; i + 1 < counts.size(); i += 2) {
             if (counts.get(i + 1) instanceof Long subscribers && subscribers > 0) {
-                to.add(Json.object()
+                to.add(Json.newObject()
                         .put("kind", prefix.isEmpty() ? "channel" : "shard channel")
                         .put("channel", displayText(counts.get(i)))
                         .put("subscribers", subscribers));
@@ -67,7 +67,7 @@ final class NodeReports {
         try (var resp = new ServerConnection(node, session.credentials)) {
             var reply = resp.sendForStreaming(List.of("PUBSUB", subcommand))
                     .replyReader()
-                    .readAtMost(CHANNELS_BYTES_MAX);
+                    .readAtMost(CHANNEL_LIST_BYTES_MAX);
             if (reply instanceof ReplyReader.Status refusal) {
                 throw new OperatorException(ReplyText.displayText(refusal));
             }
@@ -84,7 +84,7 @@ final class NodeReports {
                 allNodeIds(session),
                 "timestamp-last-updated",
                 ROWS_MAX,
-                resp -> asList(Replies.of(resp, "ACL", "LOG", ROWS_MAX)).stream()
+                resp -> asList(Replies.callOrThrow(resp, "ACL", "LOG", ROWS_MAX)).stream()
                         .map(entry -> Replies.fieldsToJson(asList(entry)))
                         .toList());
     }
@@ -147,7 +147,7 @@ final class NodeReports {
             silent.add(node);
             return List.<ObjectNode>of();
         });
-        var root = Json.object();
+        var root = Json.newObject();
         root.putArray("rows")
                 .addAll(reports.stream()
                         .flatMap(List::stream)

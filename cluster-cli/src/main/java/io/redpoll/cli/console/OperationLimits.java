@@ -23,14 +23,14 @@ final class OperationLimits {
             names = "--backup-keep",
             paramLabel = "N",
             description = "How many backups are kept in that directory (default: ${DEFAULT-VALUE}).")
-    private int backupsKept = 7;
+    private int backupsToKeep = 7;
 
     @Option(
             names = "--new-hosts",
             split = ",",
             paramLabel = "HOST",
             description = "Hosts whose nodes users may add, besides those on which the cluster has nodes already.")
-    private List<String> newHosts = List.of();
+    private List<String> extraAllowedHosts = List.of();
 
     Path backupDirectory() {
         if (backupDirectory == null) {
@@ -39,8 +39,8 @@ final class OperationLimits {
         return backupDirectory.toAbsolutePath();
     }
 
-    int backupsKept() {
-        return backupsKept;
+    int backupsToKeep() {
+        return backupsToKeep;
     }
 
     /// The address of a node that a user wants to add. Its host must be trusted, because the node receives the cluster
@@ -52,7 +52,7 @@ final class OperationLimits {
         var address = AddressParser.parse(text);
         var known = view.map().getNodesList().stream().flatMap(node -> Stream.of(node.getHost(), node.getHostname()));
         if (address.host().isEmpty()
-                || Stream.concat(known, newHosts.stream()).noneMatch(address.host()::equalsIgnoreCase)) {
+                || Stream.concat(known, extraAllowedHosts.stream()).noneMatch(address.host()::equalsIgnoreCase)) {
             throw new OperatorException(
                     "the cluster has no node on %s yet. To allow this host, start the console with --new-hosts %s"
                             .formatted(address.host(), address.host()));

@@ -52,13 +52,13 @@ final class Operations {
         this.limits = limits;
     }
 
-    JsonNode plan(Session session, JsonNode request) {
-        return Json.object().put("plan", planText(session, request));
+    JsonNode planOperation(Session session, JsonNode request) {
+        return Json.newObject().put("plan", planText(session, request));
     }
 
     private String planText(Session session, JsonNode request) {
         var output = new OperationOutput();
-        if (command(session, request, output.terminal(), true).getAsInt() != 0) {
+        if (buildCliCommand(session, request, output.terminal(), true).getAsInt() != 0) {
             throw new OperatorException(output.text());
         }
         return output.text();
@@ -66,7 +66,7 @@ final class Operations {
 
     /// Starts an operation if its plan is still the one that the user saw. A plan that depends on the keys or the load
     /// changes all the time, so it is not compared.
-    JsonNode start(Session session, JsonNode request) {
+    JsonNode startOperation(Session session, JsonNode request) {
         boolean isPlanStable = !request.path("operation").asString("").equals("rebalance")
                 || requestedMeasure(request) == Measure.SLOTS;
         if (isPlanStable
@@ -74,7 +74,7 @@ final class Operations {
             throw new OperatorException("the cluster has changed since the plan was made: look at the new plan");
         }
         var output = new OperationOutput();
-        var command = command(session, request, output.terminal(), false);
+        var command = buildCliCommand(session, request, output.terminal(), false);
         var task = new FutureTask<>(command::getAsInt);
         synchronized (this) {
             var before = lastOperation;
@@ -85,13 +85,13 @@ final class Operations {
                     request.path("operation").asString(""), session.user, System.currentTimeMillis(), output, task);
         }
         Thread.ofPlatform().daemon().name("operation").start(task);
-        return Json.object();
+        return Json.newObject();
     }
 
-    private IntSupplier command(Session session, JsonNode request, Terminal terminal, boolean isDryRun) {
+    private IntSupplier buildCliCommand(Session session, JsonNode request, Terminal terminal, boolean isDryRun) {
         var name = request.path("operation").asString("");
         requirePermissions(session, name);
-        var options = options(session);
+        var options = clusterOptionsFor(session);
         var view = session.monitor.view();
         var node = request.path("node").asString("");
         return switch (name) {
@@ -112,7 +112,7 @@ final class Operations {
                         isDryRun)::call;
             }
             default ->
-                new BackupCommand(terminal, options, limits.backupDirectory(), limits.backupsKept(), isDryRun)::call;
+                new BackupCommand(terminal, options, limits.backupDirectory(), limits.backupsToKeep(), isDryRun)::call;
         };
     }
 
@@ -146,7 +146,7 @@ final class Operations {
     }
 
     /// Names the sentinels, so that a node which is added cannot name those of another cluster.
-    private ClusterOptions options(Session session) {
+    private ClusterOptions clusterOptionsFor(Session session) {
         try (var channels = new RpcChannels(session.credentials)) {
             var sentinels = cluster.sentinels(session.credentials, channels, READ_TIMEOUT_SECONDS);
             return ClusterOptions.of(session.credentials, sentinels.addresses());
@@ -158,14 +158,14 @@ final class Operations {
         while (true) {
             session.markUsed();
             var started = lastOperation;
-            events.send(started == null ? Json.object() : toJson(started));
+            events.send(started == null ? Json.newObject() : toJson(started));
             Thread.sleep(PROGRESS_INTERVAL);
         }
     }
 
     private static JsonNode toJson(Started started) {
         var state = started.exitCode.state(); // first, so that the output of a finished operation is complete
-        var json = Json.object()
+        var json = Json.newObject()
                 .put("name", started.name)
                 .put("user", started.user)
                 .put("at", started.atMs)

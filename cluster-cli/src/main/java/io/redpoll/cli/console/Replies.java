@@ -27,7 +27,7 @@ final class Replies {
     /// Runs a command. Text arguments are sent in ASCII, and each string of the reply is a `byte[]`.
     ///
     /// @throws OperatorException if the node refuses
-    static @Nullable Object of(ServerConnection resp, Object... words) {
+    static @Nullable Object callOrThrow(ServerConnection resp, Object... words) {
         var reply = resp.callBytes(TIMEOUT_MS, List.of(Pipeline.toArguments(words)));
         if (reply instanceof String error) {
             requireNoError(error);
@@ -53,7 +53,7 @@ final class Replies {
 
     /// A list of names and values as an object of numbers and texts.
     static ObjectNode fieldsToJson(List<?> fields) {
-        var json = Json.object();
+        var json = Json.newObject();
         for (int i = 0; i + 1 < fields.size(); i += 2) {
             if (fields.get(i + 1) instanceof Long number) {
                 json.put(displayText(fields.get(i)), number);

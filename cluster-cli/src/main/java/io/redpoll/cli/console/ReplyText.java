@@ -18,17 +18,17 @@ final class ReplyText {
     }
 
     /// A reply as redis-cli shows it. Text with several lines, such as that of INFO, is shown without quotes.
-    static String of(@Nullable Object reply) {
+    static String formatReply(@Nullable Object reply) {
         if (reply instanceof byte[] bytes) {
             var lines = new String(bytes, US_ASCII);
             if (lines.contains("\n") && lines.chars().allMatch(c -> c == '\r' || c == '\n' || (c >= ' ' && c < 0x7f))) {
                 return lines.replace("\r\n", "\n").stripTrailing();
             }
         }
-        return of(reply, "");
+        return formatReply(reply, "");
     }
 
-    private static String of(@Nullable Object reply, String indent) {
+    private static String formatReply(@Nullable Object reply, String indent) {
         return switch (reply) {
             case null -> "(nil)";
             case Status status -> (status.isError() ? "(error) " : "") + displayText(status);
@@ -40,7 +40,7 @@ final class ReplyText {
                 for (var element : elements) {
                     var number = Integer.toString(lines.size() + 1);
                     lines.add(" ".repeat(width - number.length()) + number + ") "
-                            + of(element, indent + " ".repeat(width + 2)));
+                            + formatReply(element, indent + " ".repeat(width + 2)));
                 }
                 yield String.join("\n" + indent, lines);
             }

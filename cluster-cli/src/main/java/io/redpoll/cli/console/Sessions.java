@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /// The users who are logged in, by the secret in their cookie. Safe for any thread.
 final class Sessions implements AutoCloseable {
-    private static final int COUNT_MAX = 100;
+    private static final int SESSIONS_MAX = 100;
 
     private static final int CONCURRENT_LOGINS_MAX = 4;
 
@@ -55,7 +55,7 @@ final class Sessions implements AutoCloseable {
     /// Logs out each user who has closed all pages, was deleted, or whose password has changed.
     void endInvalidSessions() {
         sessionsById.forEach((id, session) -> {
-            if (session.isExpired() || cluster.isRefused(session.credentials)) {
+            if (session.isExpired() || cluster.areCredentialsRefused(session.credentials)) {
                 logOut(id);
             }
         });
@@ -64,11 +64,11 @@ final class Sessions implements AutoCloseable {
     /// Chooses valid credentials for the monitor: those from the command line, or else those of a logged-in user.
     private void chooseMonitorCredentials() {
         var present = monitor.credentials();
-        if (present == null || cluster.isRefused(present)) {
+        if (present == null || cluster.areCredentialsRefused(present)) {
             Stream.concat(
-                            Stream.of(cluster.ownCredentials()),
+                            Stream.of(cluster.commandLineCredentials()),
                             sessionsById.values().stream().map(session -> session.credentials))
-                    .filter(login -> !cluster.isRefused(login))
+                    .filter(login -> !cluster.areCredentialsRefused(login))
                     .findFirst()
                     .ifPresent(monitor::useCredentials);
         }
@@ -87,7 +87,7 @@ final class Sessions implements AutoCloseable {
             var credentials = cluster.logIn(user, password);
             var id = newSecret();
             synchronized (this) {
-                if (sessionsById.size() >= COUNT_MAX) {
+                if (sessionsById.size() >= SESSIONS_MAX) {
                     sessionsById.entrySet().stream()
                             .max(Comparator.comparingLong(
                                     entry -> entry.getValue().idleNs()))
@@ -95,7 +95,7 @@ final class Sessions implements AutoCloseable {
                 }
                 sessionsById.put(id, new Session(user, credentials, monitor, newSecret()));
             }
-            if (monitor.isFailing()) {
+            if (monitor.isPollingFailing()) {
                 monitor.useCredentials(credentials);
             } else {
                 chooseMonitorCredentials();
@@ -103,7 +103,7 @@ final class Sessions implements AutoCloseable {
             return id;
         } catch (OperatorException e) {
             if (!password.isEmpty()) {
-                Pause.of(WRONG_PASSWORD_DELAY);
+                Pause.sleep(WRONG_PASSWORD_DELAY);
             }
             throw e;
         } finally {

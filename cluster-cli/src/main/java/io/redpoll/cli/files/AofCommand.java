@@ -62,7 +62,7 @@ public final class AofCommand {
         var config = LogDirectory.findConfig(path);
         var found = runCheck(config, base);
         if (isJson) {
-            var json = Json.object()
+            var json = Json.newObject()
                     .put("sound", found.problems().isEmpty())
                     .put("keysInBase", base.contents.keyCount())
                     .put("commands", found.commandCount())
@@ -75,7 +75,7 @@ public final class AofCommand {
             found.problems().forEach(problems::add);
             Json.print(terminal, json);
         } else {
-            found.problems().forEach(terminal::error);
+            found.problems().forEach(terminal::printError);
             terminal.printLine("%s %s: %s keys in the base, %s commands in %d increments, up to position %d of epoch %d"
                     .formatted(
                             found.problems().isEmpty() ? terminal.styled(Style.GOOD, "[OK]") : "Read",
@@ -145,7 +145,7 @@ public final class AofCommand {
                 JournalConfig.defaults(to, from.appendDirectoryName(), from.appendFileName()),
                 Disk.system(),
                 new Base());
-        var result = writeCopy(copy, at);
+        var result = writeTruncatedCopy(copy, at);
         terminal.printLine("%s %s has everything before position %d: a base and %s commands%s"
                 .formatted(
                         terminal.styled(Style.GOOD, "[OK]"),
@@ -164,7 +164,7 @@ public final class AofCommand {
         }
     }
 
-    private static AofTruncatedCopy.Made writeCopy(AofTruncatedCopy copy, String at) {
+    private static AofTruncatedCopy.Made writeTruncatedCopy(AofTruncatedCopy copy, String at) {
         Long second = parseEpochSecond(at);
         try {
             return second == null ? copy.copyUpToPosition(parseOffset(at)) : copy.copyUpToSecond(second);
@@ -200,7 +200,7 @@ public final class AofCommand {
         private final RdbContents contents = new RdbContents();
 
         @Override
-        public void command(int db, Slice[] arguments, int count) {}
+        public void onCommand(int db, Slice[] arguments, int count) {}
 
         @Override
         public long loadSnapshot(Path path, long address, long size) throws IOException {

@@ -17,7 +17,7 @@ final class LogDirectory {
     /// @throws OperatorException if there is no manifest, or more than one
     static JournalConfig findConfig(Path path) {
         if (Files.isRegularFile(path) && path.toString().endsWith(MANIFEST_SUFFIX)) {
-            return of(path);
+            return configFromManifest(path);
         }
         var manifests = listManifests(path);
         if (manifests.isEmpty()) {
@@ -27,10 +27,10 @@ final class LogDirectory {
             throw new OperatorException("%s has %s: name the manifest of an append-only file, or its directory"
                     .formatted(path, manifests.isEmpty() ? "no *" + MANIFEST_SUFFIX : "several *" + MANIFEST_SUFFIX));
         }
-        return of(manifests.getFirst());
+        return configFromManifest(manifests.getFirst());
     }
 
-    private static JournalConfig of(Path manifest) {
+    private static JournalConfig configFromManifest(Path manifest) {
         var absolute = manifest.toAbsolutePath().normalize();
         var directory = absolute.getParent();
         var data = directory == null ? null : directory.getParent();

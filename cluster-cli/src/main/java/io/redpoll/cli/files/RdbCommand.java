@@ -44,7 +44,7 @@ public final class RdbCommand {
         if (isJson) {
             Json.print(
                     terminal,
-                    Json.object()
+                    Json.newObject()
                             .put("keys", contents.keyCount())
                             .put("expires", contents.expiringKeyCount())
                             .put("databases", contents.databases().size())

@@ -31,7 +31,7 @@ final class CommandReplay implements AutoCloseable {
     CommandReplay(SourceLink link, CommandSender sender) {
         this.link = link;
         this.sender = sender;
-        this.appliedOffset = link.begin();
+        this.appliedOffset = link.snapshotOffset();
     }
 
     /// The offset up to which the target has run the commands. For any thread.
@@ -44,10 +44,10 @@ final class CommandReplay implements AutoCloseable {
     /// @param endOffset supplies that offset and is polled periodically; `Long.MAX_VALUE` while the offset is
     ///     unknown
     /// @throws OperatorException if the link ends before that, or sends anything other than commands
-    void run(LongSupplier endOffset) {
+    void replayUntil(LongSupplier endOffset) {
         while (appliedOffset < endOffset.getAsLong()) {
             if (fillBuffer() == 0) {
-                link.requireAlive();
+                link.requireStillReceiving();
                 continue;
             }
             long first = buffer.memoryAddress() + buffer.readerIndex();
@@ -63,10 +63,10 @@ final class CommandReplay implements AutoCloseable {
             }
             buffer.skipBytes((int) (next - first));
             consumedBytes += next - first;
-            sender.flush();
-            appliedOffset = link.begin() + consumedBytes;
+            sender.awaitReplies();
+            appliedOffset = link.snapshotOffset() + consumedBytes;
             link.setAppliedOffset(appliedOffset);
-            if (sender.takeAcknowledgementWanted()) {
+            if (sender.consumeAckRequest()) {
                 link.acknowledgeNow();
             }
         }

@@ -36,14 +36,14 @@ import java.util.stream.Stream;
 /// Commands for the same node stay in order. Commands for different nodes need no order, because they have no key in
 /// common. A command with keys on several nodes waits for all commands before it. Used by one thread.
 final class CommandSender {
-    private static final int NAME_LENGTH_MAX = 64;
+    private static final int COMMAND_NAME_LENGTH_MAX = 64;
     private static final int STREAMED_ARGUMENT_BYTES_MIN = 1 << 20;
     private static final int COPY_BUFFER_BYTES = 64 << 10;
     private static final Pattern INFO_DATABASE_LINE = Pattern.compile("(?m)^db([0-9]{1,9}):");
 
-    private final CommandFinder finder = new CommandFinder(newCommandTable(), true);
+    private final CommandFinder commandFinder = new CommandFinder(newCommandTable(), true);
     private final KeyPositions keyPositions = new KeyPositions();
-    private final Streamed command = new Streamed();
+    private final Streamed currentCommand = new Streamed();
     private final TargetMasters target;
     private final List<Pipeline> masters;
     private final BitSet sourceSlots;
@@ -51,7 +51,7 @@ final class CommandSender {
     private final boolean targetHadKeys;
     private final CrossSlotCommand crossSlotCommand;
     private int database;
-    private boolean isAcknowledgementWanted;
+    private boolean isAckRequested;
 
     /// A command in the buffer.
     private static final class Streamed implements Arguments {
@@ -107,9 +107,9 @@ final class CommandSender {
 
     /// Sends one command, or skips it.
     void send(Requests requests, int request) {
-        command.requests = requests;
-        command.requestIndex = request;
-        var name = command.at(0).prefixAsText(NAME_LENGTH_MAX).toLowerCase(Locale.ROOT);
+        currentCommand.requests = requests;
+        currentCommand.requestIndex = request;
+        var name = currentCommand.at(0).prefixAsText(COMMAND_NAME_LENGTH_MAX).toLowerCase(Locale.ROOT);
         if (name.equals("restore-asking") && sourceSlots.cardinality() < HashSlot.COUNT) {
             // The deletion at the key's old master comes in another stream, and could be applied later.
             throw new OperatorException("keys moved between the masters of the source during the import");
@@ -118,22 +118,22 @@ final class CommandSender {
             case "ping", "multi", "exec" -> {} // no client reads from the target yet, so each command can run by itself
             case "xcfgset", "xidmprecord" -> {} // they concern ids that ProducerIds removes
             case "spublish" -> {} // it has no subscribers yet
-            case "replconf" -> isAcknowledgementWanted = true;
-            case "select" -> database = command.count() > 1 ? parseDatabase(command.at(1)) : 0;
-            case "flushall", "flushdb" -> flush(name);
+            case "replconf" -> isAckRequested = true;
+            case "select" -> database = currentCommand.count() > 1 ? parseDatabase(currentCommand.at(1)) : 0;
+            case "flushall", "flushdb" -> forwardFlushCommand(name);
             case "swapdb" -> forwardSwapdb();
-            case "script" -> masters.forEach(master -> master.send(command.words()));
+            case "script" -> masters.forEach(master -> master.send(currentCommand.words()));
             case "function" -> forwardFunction();
-            case "publish" -> masters.getFirst().send(command.words());
+            case "publish" -> masters.getFirst().send(currentCommand.words());
             default -> {
-                var found = finder.find(requests, request);
-                if (found == Command.UNKNOWN || !found.acceptsArgumentCount(command.count())) {
+                var found = commandFinder.find(requests, request);
+                if (found == Command.UNKNOWN || !found.acceptsArgumentCount(currentCommand.count())) {
                     skippedData.add("commands that Redpoll does not have: " + name);
                 } else if (skippedData.mustSkipCommand(name)) {
                     skippedData.add("commands for skipped keys: " + name);
                 } else if (target.isCluster() && database != 0) {
                     skippedData.add("commands for database " + database + ", which a cluster does not have");
-                } else if (found.findKeys(command, keyPositions) && keyPositions.count() > 0) {
+                } else if (found.findKeys(currentCommand, keyPositions) && keyPositions.count() > 0) {
                     forwardByKeys(found);
                 } else {
                     skippedData.add("commands without keys: " + name);
@@ -147,18 +147,18 @@ final class CommandSender {
     }
 
     /// Returns when the target has run all commands.
-    void flush() {
+    void awaitReplies() {
         masters.forEach(Pipeline::awaitReplies);
     }
 
     /// Whether the source has asked for an acknowledgement since the last call.
-    boolean takeAcknowledgementWanted() {
-        boolean wanted = isAcknowledgementWanted;
-        isAcknowledgementWanted = false;
+    boolean consumeAckRequest() {
+        boolean wanted = isAckRequested;
+        isAckRequested = false;
         return wanted;
     }
 
-    private void flush(String name) {
+    private void forwardFlushCommand(String name) {
         if (name.equals("flushdb") && target.isCluster() && database != 0) {
             return;
         }
@@ -166,7 +166,7 @@ final class CommandSender {
         if (sourceSlots.cardinality() < HashSlot.COUNT) {
             for (var master : masters) {
                 for (int each : name.equals("flushdb") ? List.of(database) : databasesInUse(master)) {
-                    master.select(each);
+                    master.selectDatabase(each);
                     removeKeysOfSource(master);
                 }
             }
@@ -174,7 +174,7 @@ final class CommandSender {
         }
         for (var master : masters) {
             if (!target.isCluster()) {
-                master.select(database);
+                master.selectDatabase(database);
             }
             master.send(toArguments(name));
         }
@@ -216,7 +216,7 @@ final class CommandSender {
             skippedData.add("commands that exchange databases, which a cluster does not have");
         } else {
             requireTargetWasEmpty("swapdb");
-            masters.forEach(master -> master.send(command.words()));
+            masters.forEach(master -> master.send(currentCommand.words()));
         }
     }
 
@@ -229,29 +229,29 @@ final class CommandSender {
 
     /// Each master of a cluster sends the same functions, so existing ones are replaced.
     private void forwardFunction() {
-        var sent = new ArrayList<>(List.of(command.words()));
-        boolean isLoad = command.count() > 1 && command.at(1).is("LOAD");
-        boolean isRestore = command.count() == 3 && command.at(1).is("RESTORE");
+        var sent = new ArrayList<>(List.of(currentCommand.words()));
+        boolean isLoad = currentCommand.count() > 1 && currentCommand.at(1).is("LOAD");
+        boolean isRestore = currentCommand.count() == 3 && currentCommand.at(1).is("RESTORE");
         if (isRestore) {
             sent.add(toArguments("REPLACE")[0]);
-        } else if (isLoad && command.count() == 3) {
+        } else if (isLoad && currentCommand.count() == 3) {
             sent.add(2, toArguments("REPLACE")[0]);
         }
         masters.forEach(master -> master.send(sent.toArray(byte[][]::new)));
     }
 
     private void forwardByKeys(Command found) {
-        int slot = command.at(keyPositions.positionOf(0)).slot();
+        int slot = currentCommand.at(keyPositions.positionOf(0)).slot();
         if (!sourceSlots.get(slot)) {
             return; // for instance, the master deletes its old copies of keys that another master has
         }
         boolean isWithinSlot = true;
         for (int i = 1; i < keyPositions.count(); i++) {
-            isWithinSlot &= command.at(keyPositions.positionOf(i)).slot() == slot;
+            isWithinSlot &= currentCommand.at(keyPositions.positionOf(i)).slot() == slot;
         }
         if (isWithinSlot || !target.isCluster()) {
             var master = masters.get(target.nodeIndexOf(slot));
-            master.select(database);
+            master.selectDatabase(database);
             sendCurrentCommand(master);
             return;
         }
@@ -266,7 +266,7 @@ final class CommandSender {
                     sendAsSeparateCommand("SET", keyPositions.positionOf(i), 2);
                 }
             }
-            default -> crossSlotCommand.run(command.words(), keyPositions);
+            default -> crossSlotCommand.run(currentCommand.words(), keyPositions);
         }
     }
 
@@ -275,46 +275,46 @@ final class CommandSender {
         var words = new byte[count + 1][];
         words[0] = toArguments(name)[0];
         for (int i = 0; i < count; i++) {
-            words[i + 1] = command.at(first + i).toBytes(Integer.MAX_VALUE);
+            words[i + 1] = currentCommand.at(first + i).toBytes(Integer.MAX_VALUE);
         }
-        masters.get(target.nodeIndexOf(command.at(first).slot())).send(words);
+        masters.get(target.nodeIndexOf(currentCommand.at(first).slot())).send(words);
     }
 
     /// Sends the command without copying large arguments to the heap.
     private void sendCurrentCommand(Pipeline master) {
         int largest = 0;
-        for (int i = 1; i < command.count(); i++) {
-            largest = command.requests.length(command.requestIndex, i)
-                            > command.requests.length(command.requestIndex, largest)
+        for (int i = 1; i < currentCommand.count(); i++) {
+            largest = currentCommand.requests.length(currentCommand.requestIndex, i)
+                            > currentCommand.requests.length(currentCommand.requestIndex, largest)
                     ? i
                     : largest;
         }
-        int length = command.requests.length(command.requestIndex, largest);
-        boolean isAdd = command.at(0).is("XADD");
+        int length = currentCommand.requests.length(currentCommand.requestIndex, largest);
+        boolean isAdd = currentCommand.at(0).is("XADD");
         if (length < STREAMED_ARGUMENT_BYTES_MIN || isAdd) {
-            var words = isAdd ? ProducerIds.removeIdmpOption(command.words()) : command.words();
+            var words = isAdd ? ProducerIds.removeIdmpOption(currentCommand.words()) : currentCommand.words();
             if (words.length > 0) {
                 master.send(words);
             }
             return;
         }
-        long address = command.requests.address(command.requestIndex, largest);
+        long address = currentCommand.requests.address(currentCommand.requestIndex, largest);
         master.send(
                 copyArguments(0, largest),
                 length,
-                out -> write(address, length, out),
-                copyArguments(largest + 1, command.count()));
+                out -> writeFromNativeMemory(address, length, out),
+                copyArguments(largest + 1, currentCommand.count()));
     }
 
     private List<byte[]> copyArguments(int from, int to) {
         var words = new ArrayList<byte[]>();
         for (int i = from; i < to; i++) {
-            words.add(command.at(i).toBytes(Integer.MAX_VALUE));
+            words.add(currentCommand.at(i).toBytes(Integer.MAX_VALUE));
         }
         return words;
     }
 
-    private static void write(long address, int length, OutputStream out) throws IOException {
+    private static void writeFromNativeMemory(long address, int length, OutputStream out) throws IOException {
         var part = new byte[COPY_BUFFER_BYTES];
         for (int at = 0; at < length; at += COPY_BUFFER_BYTES) {
             int size = Math.min(COPY_BUFFER_BYTES, length - at);

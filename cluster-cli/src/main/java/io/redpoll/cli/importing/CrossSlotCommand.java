@@ -33,11 +33,11 @@ final class CrossSlotCommand {
 
     /// A key's temporary name in the slot where the command runs.
     private static final class Copy {
-        private final byte[] name;
+        private final byte[] temporaryName;
         private boolean isWritten;
 
-        Copy(byte[] name) {
-            this.name = name;
+        Copy(byte[] temporaryName) {
+            this.temporaryName = temporaryName;
         }
     }
 
@@ -58,10 +58,10 @@ final class CrossSlotCommand {
                 copy = new Copy(("{" + hashTagFor(destinationSlot) + "}:cluster-cli-import:" + copies.size())
                         .getBytes(US_ASCII));
                 copies.put(Arrays.toString(key), copy);
-                copy(masterOf(key), key, destinationMaster, copy.name);
+                copyKey(masterOf(key), key, destinationMaster, copy.temporaryName);
             }
             copy.isWritten |= positions.accessOf(i).changesData();
-            moved[positions.positionOf(i)] = copy.name;
+            moved[positions.positionOf(i)] = copy.temporaryName;
         }
         destinationMaster.send(moved);
         for (int i = 0; i < positions.count(); i++) {
@@ -69,9 +69,9 @@ final class CrossSlotCommand {
             var copy = copies.remove(Arrays.toString(key));
             if (copy != null) {
                 if (copy.isWritten) {
-                    copy(destinationMaster, copy.name, masterOf(key), key);
+                    copyKey(destinationMaster, copy.temporaryName, masterOf(key), key);
                 }
-                destinationMaster.send(toArguments("UNLINK", copy.name));
+                destinationMaster.send(toArguments("UNLINK", copy.temporaryName));
             }
         }
     }
@@ -81,7 +81,7 @@ final class CrossSlotCommand {
     }
 
     /// Copies a key with its expiry time. If the key does not exist, the destination key is deleted.
-    private static void copy(Pipeline from, byte[] name, Pipeline to, byte[] newName) {
+    private static void copyKey(Pipeline from, byte[] name, Pipeline to, byte[] newName) {
         if (!(callOrThrow(from, toArguments("DUMP", name)) instanceof byte[] value)) {
             to.send(toArguments("UNLINK", newName));
             return;

@@ -95,7 +95,7 @@ public final class ImportCommand implements Callable<Integer> {
             arity = "0..1",
             paramLabel = "HOST:PORT",
             description =
-                    "The target: a node, or any node of a cluster (default: " + ClusterOptions.DEFAULT_NODE + ").")
+                    "The target: a node, or any node of a cluster (default: " + ClusterOptions.DEFAULT_NODE_HELP + ").")
     private @Nullable HostAndPort targetSeed;
 
     @Option(names = "--json", description = "Write JSON instead of text.")
@@ -120,22 +120,22 @@ public final class ImportCommand implements Callable<Integer> {
         var password =
                 sourceAddress.password() == null ? System.getenv("REDPOLL_SOURCE_AUTH") : sourceAddress.password();
         var sourceCredentials = credentials.of(sourceAddress.user(), password, sourceAddress.isEncrypted());
-        var sources = Sources.of(sourceAddress, sourceCredentials);
+        var sources = Sources.discover(sourceAddress, sourceCredentials);
         var target = findTargetMasters();
         requireCompatible(sources, target);
         var directory = newWorkDirectoryPath();
         try (var _ = new Cleanup(() -> createPrivateDirectory(directory), () -> deleteRecursively(directory))) {
-            copy(sources, sourceCredentials, target, directory);
+            importOrExplainFailure(sources, sourceCredentials, target, directory);
         }
         printReport((System.nanoTime() - beganNs) / 1_000_000);
-        return isComplete() ? 0 : 1;
+        return wasEverythingImported() ? 0 : 1;
     }
 
     private TargetMasters findTargetMasters() {
         var asked = ClusterOptions.nodeOrDefault(targetSeed);
         try (var node = new ServerConnection(asked, credentials)) {
             if ("1".equals(Sources.readInfoField(node, "cluster", "cluster_enabled"))) {
-                return TargetMasters.of(ClusterMasters.of(node));
+                return TargetMasters.of(ClusterMasters.readSlotsByMaster(node));
             }
             if (!"master".equals(Sources.readInfoField(node, "replication", "role"))) {
                 throw new OperatorException(asked.displayText() + " is a replica: name its master");
@@ -147,7 +147,7 @@ public final class ImportCommand implements Callable<Integer> {
     private void requireCompatible(Sources sources, TargetMasters target) {
         long targetKeyCount = 0;
         for (var node : target.nodes()) {
-            if (sources.masters().containsKey(node)) {
+            if (sources.slotsByMaster().containsKey(node)) {
                 throw new OperatorException(node.displayText() + " is both the source and the target");
             }
             try (var client = new ServerConnection(node, credentials)) {
@@ -195,9 +195,10 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void copy(Sources sources, Credentials sourceCredentials, TargetMasters target, Path directory) {
+    private void importOrExplainFailure(
+            Sources sources, Credentials sourceCredentials, TargetMasters target, Path directory) {
         try {
-            run(sources, sourceCredentials, target, directory);
+            importFromSources(sources, sourceCredentials, target, directory);
         } catch (OperatorException e) {
             var remedy = targetHadKeys ? "" : ": empty it and begin again";
             throw new OperatorException(e.getMessage()
@@ -205,10 +206,11 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private void run(Sources sources, Credentials sourceCredentials, TargetMasters target, Path directory) {
+    private void importFromSources(
+            Sources sources, Credentials sourceCredentials, TargetMasters target, Path directory) {
         var imports = new ArrayList<SourceImport>();
         try {
-            for (var source : sources.masters().entrySet()) {
+            for (var source : sources.slotsByMaster().entrySet()) {
                 imports.add(new SourceImport(
                         new SourceLink(source.getKey(), sourceCredentials, newServerDirectory(directory)),
                         source.getValue(),
@@ -219,8 +221,8 @@ public final class ImportCommand implements Callable<Integer> {
             }
             if (followsWrites) {
                 try (var mode = new ImportMode(target, credentials)) {
-                    mode.begin();
-                    copy(imports).forEach(ImportCommand::deleteRecursively);
+                    mode.enable();
+                    copySnapshots(imports).forEach(ImportCommand::deleteRecursively);
                     followUntilCutover(imports);
                 }
                 requireSameSourceLayout(sources, sourceCredentials);
@@ -234,7 +236,7 @@ public final class ImportCommand implements Callable<Integer> {
                     announceCutover();
                 }
             } else {
-                var files = copy(imports);
+                var files = copySnapshots(imports);
                 requireSameSourceLayout(sources, sourceCredentials);
                 if (comparesKeys) {
                     compareWithSource(sources, () -> files, target, directory);
@@ -253,7 +255,8 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private void requireSameSourceLayout(Sources sources, Credentials sourceCredentials) {
-        if (sources.isCluster() && !Sources.of(sourceAddress, sourceCredentials).equals(sources)) {
+        if (sources.isCluster()
+                && !Sources.discover(sourceAddress, sourceCredentials).equals(sources)) {
             throw new OperatorException("slots of the source moved, or a master was replaced, during the import");
         }
     }
@@ -268,7 +271,8 @@ public final class ImportCommand implements Callable<Integer> {
     }
 
     private static List<Path> downloadSourceSnapshots(Sources sources, Credentials sourceCredentials, Path directory) {
-        try (var snapshots = new Snapshots(List.copyOf(sources.masters().keySet()), sourceCredentials, directory)) {
+        try (var snapshots =
+                new Snapshots(List.copyOf(sources.slotsByMaster().keySet()), sourceCredentials, directory)) {
             return snapshots.receiveFiles();
         }
     }
@@ -283,14 +287,14 @@ public final class ImportCommand implements Callable<Integer> {
             }
             comparison = new SnapshotComparison(
                     files.get(),
-                    List.copyOf(sources.masters().values()),
+                    List.copyOf(sources.slotsByMaster().values()),
                     snapshots.receiveFiles(),
                     target.isCluster(),
                     replacesKeys,
                     System.currentTimeMillis());
         }
         showProgress("comparing");
-        comparison.run();
+        comparison.compareAll();
     }
 
     /// RDB files of several servers, each from the moment at which it was requested.
@@ -302,7 +306,7 @@ public final class ImportCommand implements Callable<Integer> {
                 for (var server : servers) {
                     var link = new SourceLink(server, credentials, newServerDirectory(directory));
                     links.add(link);
-                    link.requestSnapshotEarly();
+                    link.requestSnapshotWithEarlyReply();
                 }
             } catch (OperatorException e) {
                 close();
@@ -320,10 +324,10 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private List<Path> copy(List<SourceImport> imports) {
+    private List<Path> copySnapshots(List<SourceImport> imports) {
         try (var tasks = new Tasks<Path>()) {
             for (var source : imports) {
-                tasks.begin(() -> source.copy(followsWrites));
+                tasks.submit(() -> source.copySnapshot(followsWrites));
             }
             return tasks.awaitAll(
                     () -> showProgress("copied " + Terminal.formatNumber(copiedKeyCount.get()) + " keys"));
@@ -339,7 +343,7 @@ public final class ImportCommand implements Callable<Integer> {
             try {
                 imports.forEach(SourceImport::endAtCurrentOffset);
             } catch (OperatorException e) {
-                terminal.error(e.getMessage() + ". Try again");
+                terminal.printError(e.getMessage() + ". Try again");
                 isFinished.set(false);
             }
         };
@@ -354,7 +358,7 @@ public final class ImportCommand implements Callable<Integer> {
         printLine("The copy is complete and follows the source.");
         try (var tasks = new Tasks<Boolean>()) {
             for (var source : imports) {
-                tasks.begin(() -> {
+                tasks.submit(() -> {
                     source.replayCommands(targetHadKeys);
                     return true;
                 });
@@ -385,13 +389,13 @@ public final class ImportCommand implements Callable<Integer> {
         }
     }
 
-    private boolean isComplete() {
+    private boolean wasEverythingImported() {
         return skippedData.isEmpty() && (comparison == null || comparison.differentKeyCount() == 0);
     }
 
     private void printReport(long milliseconds) {
         if (isJson) {
-            var json = Json.object().put("keys", copiedKeyCount.get()).put("milliseconds", milliseconds);
+            var json = Json.newObject().put("keys", copiedKeyCount.get()).put("milliseconds", milliseconds);
             var kinds = json.putObject("leftOut");
             skippedData.countsByKind().forEach((kind, count) -> kinds.put(kind, count.sum()));
             if (comparison != null) {
@@ -405,7 +409,7 @@ public final class ImportCommand implements Callable<Integer> {
         skippedData
                 .countsByKind()
                 .forEach((kind, count) ->
-                        terminal.error("not imported: %s %s".formatted(Terminal.formatNumber(count.sum()), kind)));
+                        terminal.printError("not imported: %s %s".formatted(Terminal.formatNumber(count.sum()), kind)));
         if (comparison != null) {
             comparison.differenceLines().forEach(terminal::printLine);
             terminal.printLine("%s keys compared, %s differ"
@@ -415,7 +419,7 @@ public final class ImportCommand implements Callable<Integer> {
         }
         terminal.printLine("%s %s keys copied in %.1f s"
                 .formatted(
-                        isComplete() ? terminal.styled(Style.GOOD, "[OK]") : "Incomplete:",
+                        wasEverythingImported() ? terminal.styled(Style.GOOD, "[OK]") : "Incomplete:",
                         Terminal.formatNumber(copiedKeyCount.get()),
                         milliseconds / 1e3));
     }

@@ -23,7 +23,7 @@ final class ImportMode implements AutoCloseable {
         this.credentials = credentials;
     }
 
-    void begin() {
+    void enable() {
         Runtime.getRuntime().addShutdownHook(shutdownHook);
         target.nodes().forEach(node -> setImportMode(node, "yes"));
     }

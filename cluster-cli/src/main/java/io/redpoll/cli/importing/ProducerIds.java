@@ -28,10 +28,10 @@ final class ProducerIds {
                             ? 3
                             : 2;
                 case "IDMP" -> {
-                    return isDuplicate(xaddWords, at + 3) ? new byte[0][] : withoutWords(xaddWords, at, 3);
+                    return isDuplicateEntry(xaddWords, at + 3) ? new byte[0][] : withoutWords(xaddWords, at, 3);
                 }
                 case "IDMPAUTO" -> {
-                    return isDuplicate(xaddWords, at + 2) ? new byte[0][] : withoutWords(xaddWords, at, 2);
+                    return isDuplicateEntry(xaddWords, at + 2) ? new byte[0][] : withoutWords(xaddWords, at, 2);
                 }
                 default -> {
                     return xaddWords; // the entry's id, after which its fields follow
@@ -41,7 +41,7 @@ final class ProducerIds {
         return xaddWords;
     }
 
-    private static boolean isDuplicate(byte[][] xaddWords, int from) {
+    private static boolean isDuplicateEntry(byte[][] xaddWords, int from) {
         int at = from;
         while (at < xaddWords.length) {
             switch (optionName(xaddWords[at])) {

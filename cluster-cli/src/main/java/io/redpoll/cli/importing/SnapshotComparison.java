@@ -22,7 +22,7 @@ final class SnapshotComparison {
     private static final int KEYS_PER_PASS = 1 << 21;
 
     /// The bits of a key's hash from this bit upwards select the pass; the low bits select the position in the table.
-    private static final int PASS_SHIFT = 40;
+    private static final int PASS_HASH_SHIFT = 40;
 
     private static final int DIFFERENCE_LINES_MAX = 100;
     private static final int SHOWN_KEY_LENGTH_MAX = 80;
@@ -78,7 +78,7 @@ final class SnapshotComparison {
     }
 
     /// @throws OperatorException if a file cannot be read
-    void run() {
+    void compareAll() {
         var count = new long[1];
         readEntries(targetFiles, entry -> count[0]++);
         int passes = (int) Math.ceilDiv(count[0] + 1, KEYS_PER_PASS);
@@ -87,11 +87,11 @@ final class SnapshotComparison {
         valueDigests = new long[tableSize];
         expiries = new long[tableSize];
         for (int pass = 0; pass < passes; pass++) {
-            run(pass, passes);
+            comparePass(pass, passes);
         }
     }
 
-    private void run(int pass, int passes) {
+    private void comparePass(int pass, int passes) {
         Arrays.fill(keyHashes, 0);
         foundInSource.clear();
         var entries = new int[1];
@@ -108,7 +108,7 @@ final class SnapshotComparison {
             var own = sourceSlots.get(i);
             readEntriesOfPass(List.of(sourceFiles.get(i)), pass, passes, entry -> {
                 if (own.get(entry.slot())) {
-                    compare(entry);
+                    compareEntry(entry);
                 }
             });
         }
@@ -122,7 +122,7 @@ final class SnapshotComparison {
         });
     }
 
-    private void compare(RdbFile.Entry entry) {
+    private void compareEntry(RdbFile.Entry entry) {
         if (isCluster && entry.database() != 0) {
             return; // the import has already reported these keys as not copied
         }
@@ -179,7 +179,7 @@ final class SnapshotComparison {
     private void readEntriesOfPass(List<Path> files, int pass, int passes, Consumer<RdbFile.Entry> consumer) {
         readEntries(files, entry -> {
             boolean hasExpired = entry.expiresAtMs() > 0 && entry.expiresAtMs() <= nowMs;
-            if ((entry.keyHash() >>> PASS_SHIFT) % passes == pass && !hasExpired) {
+            if ((entry.keyHash() >>> PASS_HASH_SHIFT) % passes == pass && !hasExpired) {
                 consumer.accept(entry);
             }
         });

@@ -47,7 +47,7 @@ final class SourceImport implements AutoCloseable {
     /// Copies the present data.
     ///
     /// @return the RDB file with that data
-    Path copy(boolean followsWrites) {
+    Path copySnapshot(boolean followsWrites) {
         link.requestSnapshot();
         var file = link.receiveSnapshot();
         if (followsWrites) {
@@ -56,7 +56,7 @@ final class SourceImport implements AutoCloseable {
         try (var tasks = new Tasks<Boolean>()) {
             for (int i = 0; i < CONNECTION_COUNT; i++) {
                 int part = i;
-                tasks.begin(() -> {
+                tasks.submit(() -> {
                     sendSnapshotPart(file, part, followsWrites);
                     return true;
                 });
@@ -80,7 +80,7 @@ final class SourceImport implements AutoCloseable {
     }
 
     private List<Pipeline> connectToTarget(boolean followsWrites) {
-        var connections = target.connect(credentials, this::onTargetError);
+        var connections = target.openPipelines(credentials, this::onTargetError);
         if (followsWrites) {
             ImportMode.markAsImportSource(connections);
         }
@@ -95,7 +95,7 @@ final class SourceImport implements AutoCloseable {
         try (var commands =
                 new CommandReplay(link, new CommandSender(target, connections, slots, skippedData, targetHadKeys))) {
             commandReplay = commands;
-            commands.run(() -> endOffset);
+            commands.replayUntil(() -> endOffset);
         } finally {
             connections.forEach(Pipeline::close);
         }
@@ -109,7 +109,7 @@ final class SourceImport implements AutoCloseable {
     /// How many bytes of commands the target has not run yet.
     long lagBytes() {
         var commands = commandReplay;
-        return Math.max(0, readSourceOffset() - (commands == null ? link.begin() : commands.appliedOffset()));
+        return Math.max(0, readSourceOffset() - (commands == null ? link.snapshotOffset() : commands.appliedOffset()));
     }
 
     private long readSourceOffset() {

@@ -51,10 +51,10 @@ final class SourceLink implements AutoCloseable {
     private volatile long appliedOffset;
 
     // Used only by the thread that receives.
-    private InputStream in = InputStream.nullInputStream();
+    private InputStream streamInput = InputStream.nullInputStream();
     private String replicationId = "?";
     private boolean isBacklogLost;
-    private boolean wantsOffsetEarly;
+    private boolean wantsEarlyPsyncReply;
     private long snapshotOffset;
 
     /// @param directory the directory for the received data; may be removed after [#close()]
@@ -83,7 +83,7 @@ final class SourceLink implements AutoCloseable {
     }
 
     /// The master's offset at the moment of the snapshot, at which [#commandSpool()] begin.
-    long begin() {
+    long snapshotOffset() {
         return snapshotOffset;
     }
 
@@ -109,8 +109,8 @@ final class SourceLink implements AutoCloseable {
 
     /// Like [#requestSnapshot()], but returns before a Redpoll node has written the file. In exchange, the transfer
     /// fails if a database is emptied meanwhile.
-    void requestSnapshotEarly() {
-        wantsOffsetEarly = true;
+    void requestSnapshotWithEarlyReply() {
+        wantsEarlyPsyncReply = true;
         requestSnapshot();
     }
 
@@ -120,7 +120,7 @@ final class SourceLink implements AutoCloseable {
     Path receiveSnapshot() {
         try {
             try (var out = new BufferedOutputStream(Files.newOutputStream(snapshotFile), BUFFER_BYTES)) {
-                SnapshotTransfer.copy(in, out);
+                SnapshotTransfer.copy(streamInput, out);
             }
             return snapshotFile;
         } catch (IOException e) {
@@ -135,7 +135,7 @@ final class SourceLink implements AutoCloseable {
     }
 
     /// @throws OperatorException if no more commands can be received
-    void requireAlive() {
+    void requireStillReceiving() {
         var why = failure;
         if (why != null) {
             throw why;
@@ -146,7 +146,7 @@ final class SourceLink implements AutoCloseable {
         var part = new byte[BUFFER_BYTES];
         try {
             while (!isClosed) {
-                int read = read(part);
+                int read = readFromMaster(part);
                 if (read < 0) {
                     reconnect();
                 } else {
@@ -159,9 +159,9 @@ final class SourceLink implements AutoCloseable {
     }
 
     /// Returns the number of bytes; −1 if the connection has failed.
-    private int read(byte[] part) {
+    private int readFromMaster(byte[] part) {
         try {
-            return in.read(part);
+            return streamInput.read(part);
         } catch (IOException e) {
             return -1;
         }
@@ -177,7 +177,7 @@ final class SourceLink implements AutoCloseable {
                 if (isBacklogLost || attempt == RECONNECTS_MAX) {
                     throw e;
                 }
-                Pause.of(RECONNECT_PERIOD);
+                Pause.sleep(RECONNECT_PERIOD);
             }
         }
     }
@@ -191,14 +191,14 @@ final class SourceLink implements AutoCloseable {
         if (!"OK".equals(agreed)) {
             throw new IOException("REPLCONF was refused: " + agreed);
         }
-        if (wantsOffsetEarly) {
+        if (wantsEarlyPsyncReply) {
             connection.call(List.of("REPLCONF", "capa", "early-offset"));
         }
         connection.call(List.of("REPLCONF", "version", VALKEY_VERSION)); // Redis refuses this option
         var open = connection.sendForStreaming(List.of("PSYNC", replicationId, Long.toString(fromOffset)));
         open.setTimeoutMs(READ_TIMEOUT_MS);
-        in = open.in();
-        var reply = SnapshotTransfer.readNonEmptyLine(in);
+        streamInput = open.in();
+        var reply = SnapshotTransfer.readNonEmptyLine(streamInput);
         var words = reply.split(" ", -1);
         if (words[0].equals("+FULLRESYNC")) {
             isBacklogLost = fromOffset >= 0;

@@ -17,14 +17,14 @@ import org.jspecify.annotations.Nullable;
 /// Finds the masters of a Redis or Valkey deployment: a single server, the master that a sentinel names, or all masters
 /// of a cluster.
 ///
-/// @param masters the slots of each master, including slots that are moving to it key by key; all slots if the source
-///     is not a cluster. If a master has keys of other slots, they are old or incomplete copies.
-record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
+/// @param slotsByMaster the slots of each master, including slots that are moving to it key by key; all slots if the
+///     source is not a cluster. If a master has keys of other slots, they are old or incomplete copies.
+record Sources(Map<HostAndPort, BitSet> slotsByMaster, boolean isCluster) {
     /// A slot in CLUSTER NODES whose keys are moving to the node that replies.
     private static final Pattern IMPORTING_SLOT = Pattern.compile("\\[(\\d{1,5})-<-");
 
     /// Finds the masters by asking the server that `--from` names.
-    static Sources of(SourceAddress source, Credentials credentials) {
+    static Sources discover(SourceAddress source, Credentials credentials) {
         try (var asked = connect(source, credentials)) {
             var mode = readInfoField(asked, "server", "redis_mode");
             if (mode == null) {
@@ -32,14 +32,14 @@ record Sources(Map<HostAndPort, BitSet> masters, boolean isCluster) {
             }
             return switch (mode == null ? "" : mode) {
                 case "sentinel" -> ofSingleMaster(monitoredMaster(asked, source));
-                case "cluster" -> cluster(asked, credentials);
+                case "cluster" -> ofCluster(asked, credentials);
                 default -> ofSingleMaster(masterAddressOf(asked));
             };
         }
     }
 
-    private static Sources cluster(ServerConnection asked, Credentials credentials) {
-        var masters = ClusterMasters.of(asked);
+    private static Sources ofCluster(ServerConnection asked, Credentials credentials) {
+        var masters = ClusterMasters.readSlotsByMaster(asked);
         masters.forEach((master, slots) -> {
             try (var client = new ServerConnection(master, credentials)) {
                 IMPORTING_SLOT

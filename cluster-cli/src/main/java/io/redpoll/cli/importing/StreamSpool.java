@@ -13,24 +13,24 @@ import org.jspecify.annotations.Nullable;
 /// A master closes the connection of a replica that reads too slowly. So its commands are received at once and stored
 /// here, in files of 64 MB that are removed after they were read.
 final class StreamSpool implements AutoCloseable {
-    static final int FILE_BYTES = 64 << 20;
+    static final int DEFAULT_BYTES_PER_FILE = 64 << 20;
 
     private final Path directory;
-    private final int fileBytes;
+    private final int bytesPerFile;
     private final Object changeMonitor = new Object();
     private volatile long writtenBytes;
-    private volatile long readBytes;
+    private volatile long consumedBytes;
     private volatile boolean isClosed;
     private @Nullable FileChannel writeChannel;
     private @Nullable FileChannel readChannel;
 
     StreamSpool(Path directory) {
-        this(directory, FILE_BYTES);
+        this(directory, DEFAULT_BYTES_PER_FILE);
     }
 
-    StreamSpool(Path directory, int fileBytes) {
+    StreamSpool(Path directory, int bytesPerFile) {
         this.directory = directory;
-        this.fileBytes = fileBytes;
+        this.bytesPerFile = bytesPerFile;
     }
 
     /// Number of bytes that were written so far.
@@ -40,14 +40,14 @@ final class StreamSpool implements AutoCloseable {
 
     void write(byte[] bytes, int length) throws IOException {
         for (int at = 0; at < length; ) {
-            int place = (int) (writtenBytes % fileBytes);
+            int place = (int) (writtenBytes % bytesPerFile);
             var file = writeChannel;
             if (place == 0 || file == null) {
                 close(file);
                 file = FileChannel.open(fileAt(writtenBytes), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
                 writeChannel = file;
             }
-            int part = Math.min(length - at, fileBytes - place);
+            int part = Math.min(length - at, bytesPerFile - place);
             for (var rest = ByteBuffer.wrap(bytes, at, part); rest.hasRemaining(); ) {
                 file.write(rest);
             }
@@ -65,25 +65,25 @@ final class StreamSpool implements AutoCloseable {
     /// @return number of bytes; 0 if there are none yet
     int read(ByteBuffer into, long timeoutMs) throws IOException {
         awaitBytes(timeoutMs);
-        int place = (int) (readBytes % fileBytes);
-        long length = Math.min(Math.min(writtenBytes - readBytes, into.remaining()), fileBytes - place);
+        int place = (int) (consumedBytes % bytesPerFile);
+        long length = Math.min(Math.min(writtenBytes - consumedBytes, into.remaining()), bytesPerFile - place);
         if (length == 0) {
             return 0;
         }
         var file = readChannel;
         if (place == 0 || file == null) {
-            file = FileChannel.open(fileAt(readBytes), StandardOpenOption.READ);
+            file = FileChannel.open(fileAt(consumedBytes), StandardOpenOption.READ);
             readChannel = file;
         }
         int count = file.read(into.slice(into.position(), (int) length), place);
         into.position(into.position() + count);
-        if (place + count == fileBytes) {
+        if (place + count == bytesPerFile) {
             close(file);
             readChannel = null;
-            Files.delete(fileAt(readBytes));
+            Files.delete(fileAt(consumedBytes));
         }
-        long end = readBytes + count;
-        readBytes = end;
+        long end = consumedBytes + count;
+        consumedBytes = end;
         return count;
     }
 
@@ -93,7 +93,7 @@ final class StreamSpool implements AutoCloseable {
         synchronized (changeMonitor) {
             try {
                 long leftMs = timeoutMs;
-                while (writtenBytes == readBytes && !isClosed && leftMs > 0) {
+                while (writtenBytes == consumedBytes && !isClosed && leftMs > 0) {
                     changeMonitor.wait(leftMs);
                     leftMs = timeoutMs - (System.nanoTime() - beganNs) / 1_000_000;
                 }
@@ -105,7 +105,7 @@ final class StreamSpool implements AutoCloseable {
     }
 
     private Path fileAt(long position) {
-        return directory.resolve("commands-" + position / fileBytes);
+        return directory.resolve("commands-" + position / bytesPerFile);
     }
 
     private static void close(@Nullable FileChannel file) throws IOException {

@@ -35,7 +35,7 @@ public final class AddCommand implements Callable<Integer> {
 
     @Parameters(paramLabel = "HOST:PORT", description = "The node, running with cluster-enabled yes.")
     @SuppressWarnings("NullAway.Init") // set by picocli
-    private HostAndPort address;
+    private HostAndPort newNodeAddress;
 
     @Option(
             names = "--replica-of",
@@ -47,7 +47,7 @@ public final class AddCommand implements Callable<Integer> {
             names = "--to",
             paramLabel = "HOST:PORT",
             description = "A node of the cluster, if the new one knows no sentinels (default: "
-                    + ClusterOptions.DEFAULT_NODE + ").")
+                    + ClusterOptions.DEFAULT_NODE_HELP + ").")
     private @Nullable HostAndPort clusterSeed;
 
     @Option(names = "--dry-run", description = "Check the node, show the plan and change nothing.")
@@ -67,12 +67,12 @@ public final class AddCommand implements Callable<Integer> {
     public AddCommand(
             Terminal terminal,
             ClusterOptions options,
-            HostAndPort address,
+            HostAndPort newNodeAddress,
             @Nullable String replicaOf,
             boolean isDryRun) {
         this(terminal);
         this.options = options;
-        this.address = address;
+        this.newNodeAddress = newNodeAddress;
         this.replicaOf = replicaOf;
         this.isDryRun = isDryRun;
     }
@@ -81,18 +81,21 @@ public final class AddCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
             boolean knowsSentinels =
-                    new NewNodes(options.credentials(), channels).haveConfiguredSentinels(List.of(address));
-            var sentinels = options.findSentinels(knowsSentinels ? address : clusterSeed, channels);
+                    new NewNodes(options.credentials(), channels).haveConfiguredSentinels(List.of(newNodeAddress));
+            var sentinels = options.findSentinels(knowsSentinels ? newNodeAddress : clusterSeed, channels);
             var master = replicaOf == null
                     ? null
                     : sentinels.mapOnlyView().requireShardOf(replicaOf).getMaster();
             var membership = new Membership(options.credentials(), channels, sentinels);
             if (isDryRun) {
                 var view = sentinels.mapOnlyView();
-                showPlan(view, membership.identifyNewNode(view, address, master).getId(), master);
+                showPlan(
+                        view,
+                        membership.identifyNewNode(view, newNodeAddress, master).getId(),
+                        master);
                 return 0;
             }
-            var id = membership.addNode(address, master, readyWaiter);
+            var id = membership.addNode(newNodeAddress, master, readyWaiter);
             printResult(sentinels.mapOnlyView(), id);
             return 0;
         }
@@ -100,14 +103,14 @@ public final class AddCommand implements Callable<Integer> {
 
     private void showPlan(ClusterView view, String id, @Nullable String master) {
         if (options.isJson()) {
-            Json.print(terminal, Json.object().put("id", id).put("role", master == null ? "master" : "replica"));
+            Json.print(terminal, Json.newObject().put("id", id).put("role", master == null ? "master" : "replica"));
         } else if (master == null) {
-            terminal.printLine(
-                    address.displayText() + " becomes the master of a new shard. It has no slots until you rebalance.");
+            terminal.printLine(newNodeAddress.displayText()
+                    + " becomes the master of a new shard. It has no slots until you rebalance.");
         } else {
             terminal.printLine("%s becomes a replica of %s in %s, and copies its data."
                     .formatted(
-                            address.displayText(),
+                            newNodeAddress.displayText(),
                             view.address(master).displayText(),
                             view.requireShardOf(master).getName()));
         }
@@ -121,12 +124,12 @@ public final class AddCommand implements Callable<Integer> {
         if (options.isJson()) {
             Json.print(
                     terminal,
-                    Json.object().put("id", id).put("shard", name).put("role", isMaster ? "master" : "replica"));
+                    Json.newObject().put("id", id).put("shard", name).put("role", isMaster ? "master" : "replica"));
         } else {
             terminal.printLine("%s %s is %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            address.displayText(),
+                            newNodeAddress.displayText(),
                             isMaster
                                     ? "the master of " + name
                                             + (hasSlots ? "" : ", without slots: cluster-cli rebalance gives it some")

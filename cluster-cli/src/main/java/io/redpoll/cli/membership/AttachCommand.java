@@ -40,12 +40,12 @@ public final class AttachCommand implements Callable<Integer> {
             split = ",",
             paramLabel = "HOST:PORT",
             description = "The sentinel processes, three or more.")
-    private List<HostAndPort> addresses = List.of();
+    private List<HostAndPort> sentinelAddresses = List.of();
 
     @Option(
             names = "--to",
             paramLabel = "HOST:PORT",
-            description = "A node of the cluster (default: " + ClusterOptions.DEFAULT_NODE + ").")
+            description = "A node of the cluster (default: " + ClusterOptions.DEFAULT_NODE_HELP + ").")
     private @Nullable HostAndPort clusterSeed;
 
     @Mixin
@@ -60,13 +60,13 @@ public final class AttachCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        var wanted = addresses.stream().distinct().toList();
+        var wanted = sentinelAddresses.stream().distinct().toList();
         if (wanted.size() < SENTINELS_MIN) {
             throw new OperatorException("name three sentinels or more: with fewer, none of them may fail");
         }
         try (var channels = new RpcChannels(options.credentials())) {
             var sentinels = options.findSentinels(clusterSeed, channels);
-            var group = new SentinelGroup(channels, readyWaiter.begin());
+            var group = new SentinelGroup(channels, readyWaiter.startDeadline());
             var members = group.readMembers(SentinelGroup.requireCluster(sentinels.readMap()));
             var report = new AttachmentReport(terminal, options);
 
@@ -105,7 +105,7 @@ public final class AttachCommand implements Callable<Integer> {
                 outside.add(sentinel);
             }
         }
-        requireWholeGroups(outside, group);
+        requireAllGroupMembersListed(outside, group);
         // All processes must leave their former group before the first one joins the cluster's group. Otherwise,
         // their former leader would send its log to the same address.
         var others = new ArrayList<>(members);
@@ -131,7 +131,7 @@ public final class AttachCommand implements Callable<Integer> {
         return known;
     }
 
-    private static void requireWholeGroups(List<HostAndPort> outside, SentinelGroup group) {
+    private static void requireAllGroupMembersListed(List<HostAndPort> outside, SentinelGroup group) {
         var ids = new ArrayList<String>();
         var peers = new ArrayList<GroupPeer>();
         for (var sentinel : outside) {

@@ -33,7 +33,7 @@ final class AttachmentReport {
     /// @param hint what is left to do for the operator
     void print(List<HostAndPort> sentinels, String hint) {
         if (options.isJson()) {
-            var json = Json.object();
+            var json = Json.newObject();
             var now = json.putArray("sentinels");
             sentinels.forEach(sentinel -> now.add(sentinel.displayText()));
             var results = json.putObject("results");

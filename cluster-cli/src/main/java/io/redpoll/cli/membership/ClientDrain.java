@@ -35,7 +35,7 @@ final class ClientDrain {
         }
         progress.accept("Waiting until clients no longer use " + address.displayText());
         for (int period = 0; period < WAIT_PERIODS_MAX; period++) {
-            Pause.of(QUIET_PERIOD);
+            Pause.sleep(QUIET_PERIOD);
             var now = readRedirectCounts(address, credentials);
             if (now.isEmpty() || now.equals(before)) {
                 return;

@@ -34,13 +34,13 @@ public final class CreateCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Parameters(arity = "1..*", paramLabel = "HOST:PORT", description = "The nodes, running with cluster-enabled yes.")
-    private List<HostAndPort> addresses = List.of();
+    private List<HostAndPort> nodeAddresses = List.of();
 
     @Option(
             names = "--if-absent",
             description = "Do nothing if the first node or its sentinels know a cluster, and end with 0: for scripts"
                     + " that run more than once.")
-    private boolean isOnlyIfAbsent;
+    private boolean createsOnlyIfAbsent;
 
     @Mixin
     private NewCluster newCluster = new NewCluster();
@@ -52,14 +52,14 @@ public final class CreateCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(newCluster.options().credentials())) {
-            if (isOnlyIfAbsent) {
-                var existing = newCluster.options().readMapOrNull(addresses.getFirst(), channels);
+            if (createsOnlyIfAbsent) {
+                var existing = newCluster.options().readMapOrNull(nodeAddresses.getFirst(), channels);
                 if (existing != null) {
                     printExistingCluster(existing, channels);
                     return 0;
                 }
             }
-            var view = newCluster.create(terminal, addresses, channels);
+            var view = newCluster.create(terminal, nodeAddresses, channels);
             if (view == null) {
                 return 1;
             }
@@ -70,7 +70,7 @@ public final class CreateCommand implements Callable<Integer> {
 
     private void printExistingCluster(ClusterMap existing, RpcChannels channels) {
         if (newCluster.options().isJson()) {
-            Json.print(terminal, ClusterJson.of(ClusterView.of(existing, channels)));
+            Json.print(terminal, ClusterJson.of(ClusterView.fetch(existing, channels)));
         } else {
             terminal.printLine("%s there is a cluster already, of %d shards and %d nodes: nothing was changed"
                     .formatted(

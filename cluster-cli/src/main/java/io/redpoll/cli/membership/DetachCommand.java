@@ -47,7 +47,7 @@ public final class DetachCommand implements Callable<Integer> {
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
             var sentinels = options.findSentinels(seed.address(), channels);
-            var group = new SentinelGroup(channels, readyWaiter.begin());
+            var group = new SentinelGroup(channels, readyWaiter.startDeadline());
             var map = SentinelGroup.requireCluster(sentinels.readMap());
             var members = group.readMembers(map);
             var report = new AttachmentReport(terminal, options);

@@ -40,7 +40,7 @@ public final class FailoverCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Parameters(paramLabel = "NODE", description = "HOST:PORT of the node, or the beginning of its ID.")
-    private String node = "";
+    private String nodeAddressOrId = "";
 
     @Option(
             names = "--force",
@@ -60,10 +60,10 @@ public final class FailoverCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var seed = AddressParser.isAddress(node) ? AddressParser.parse(node) : null;
+            var seed = AddressParser.isAddress(nodeAddressOrId) ? AddressParser.parse(nodeAddressOrId) : null;
             var sentinels = options.findSentinels(seed, channels);
             var before = new ClusterView(sentinels.readMap(), Map.of(), Map.of());
-            var chosen = before.findNode(node);
+            var chosen = before.findNode(nodeAddressOrId);
             long begun = System.nanoTime();
             var reply = sentinels.handOver(HandOverRequest.newBuilder()
                     .setNodeId(chosen.getId())
@@ -79,7 +79,8 @@ public final class FailoverCommand implements Callable<Integer> {
             }
             var master = before.address(reply.getMaster());
             if (options.isJson()) {
-                var result = Json.object().put("master", master.displayText()).put("milliseconds", tookMs);
+                var result =
+                        Json.newObject().put("master", master.displayText()).put("milliseconds", tookMs);
                 Json.print(terminal, reply.getLoss().isEmpty() ? result : result.put("loss", reply.getLoss()));
             } else {
                 if (!reply.getLoss().isEmpty()) {

@@ -61,7 +61,7 @@ public final class ForgetCommand implements Callable<Integer> {
             var toForget = new ArrayList<NodeEntry>();
             for (var node : view.map().getNodesList()) {
                 if (node.getFailing()) {
-                    (mayHaveOnlyCopy(view, node) ? needed : toForget).add(node);
+                    (mayHoldOnlyCopyOfData(view, node) ? needed : toForget).add(node);
                 }
             }
             // Replicas must be removed before their master.
@@ -80,7 +80,7 @@ public final class ForgetCommand implements Callable<Integer> {
     }
 
     /// Whether the node may have the only copy of data: its shard has slots, and the master is down.
-    private static boolean mayHaveOnlyCopy(ClusterView view, NodeEntry node) {
+    private static boolean mayHoldOnlyCopyOfData(ClusterView view, NodeEntry node) {
         var shard = view.shardOf(node.getId());
         return shard != null
                 && shard.getSlotsCount() > 0
@@ -108,7 +108,7 @@ public final class ForgetCommand implements Callable<Integer> {
 
     private void printResult(List<NodeEntry> needed, List<NodeEntry> forgotten) {
         if (options.isJson()) {
-            var result = Json.object();
+            var result = Json.newObject();
             var gone = result.putArray("forgotten");
             forgotten.forEach(node -> gone.add(HostAndPort.of(node).displayText()));
             var left = result.putArray("refused");

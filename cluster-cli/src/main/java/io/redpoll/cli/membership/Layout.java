@@ -47,8 +47,8 @@ record Layout(List<Part> shards) {
 
     /// How many replicas are on the same host as their master or as another replica of the same master, so that both
     /// would fail together.
-    int colocatedReplicas() {
-        return shards.stream().mapToInt(Layout::colocatedReplicasOf).sum();
+    int countReplicasSharingHosts() {
+        return shards.stream().mapToInt(Layout::countReplicasSharingHosts).sum();
     }
 
     private static List<HostAndPort> interleavedByHost(List<HostAndPort> nodes) {
@@ -77,39 +77,39 @@ record Layout(List<Part> shards) {
     }
 
     /// Swaps replicas so that shards are spread over more hosts. The initial distribution may put all nodes of the
-    /// last shard on one host. The loop ends because each swap lowers [#colocatedReplicas()]. As long as a better
-    /// layout exists, there is a swap that improves the current one.
+    /// last shard on one host. The loop ends because each swap lowers [#countReplicasSharingHosts()]. As long as a
+    /// better layout exists, there is a swap that improves the current one.
     private static void swapReplicasToSpreadHosts(List<Part> shards) {
         boolean changed = true;
         while (changed) {
             changed = false;
             for (var left : shards) {
                 for (var right : shards) {
-                    changed |= swapIfBetter(left, right);
+                    changed |= swapReplicasIfBetter(left, right);
                 }
             }
         }
     }
 
-    private static boolean swapIfBetter(Part left, Part right) {
+    private static boolean swapReplicasIfBetter(Part left, Part right) {
         for (int i = 0; i < left.replicas.size(); i++) {
             for (int j = 0; j < right.replicas.size(); j++) {
-                int before = colocatedReplicasOf(left) + colocatedReplicasOf(right);
-                swap(left, i, right, j);
-                if (colocatedReplicasOf(left) + colocatedReplicasOf(right) < before) {
+                int before = countReplicasSharingHosts(left) + countReplicasSharingHosts(right);
+                swapReplicas(left, i, right, j);
+                if (countReplicasSharingHosts(left) + countReplicasSharingHosts(right) < before) {
                     return true;
                 }
-                swap(left, i, right, j);
+                swapReplicas(left, i, right, j);
             }
         }
         return false;
     }
 
-    private static void swap(Part left, int i, Part right, int j) {
+    private static void swapReplicas(Part left, int i, Part right, int j) {
         right.replicas.set(j, left.replicas.set(i, right.replicas.get(j)));
     }
 
-    private static int colocatedReplicasOf(Part shard) {
+    private static int countReplicasSharingHosts(Part shard) {
         var hosts = hostsOf(shard);
         return hosts.size() - (int) hosts.stream().distinct().count();
     }

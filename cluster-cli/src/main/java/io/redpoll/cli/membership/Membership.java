@@ -53,13 +53,13 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
                     sentinels.readMap().getNodes(0), List.of(node), ClusterMap.getDefaultInstance());
         }
         if (master != null && !isInShardOf(before, node.getId(), master)) {
-            requireEmpty(address, node.getId());
+            requireNoKeys(address, node.getId());
             sentinels.proposeOrThrow(Proposal.newBuilder()
                     .setReplicate(Replicate.newBuilder().setNodeId(node.getId()).setMasterId(master)));
         }
-        var deadline = readyWaiter.begin();
+        var deadline = readyWaiter.startDeadline();
         while (true) {
-            var view = ClusterView.of(sentinels.readMap(), channels);
+            var view = ClusterView.fetch(sentinels.readMap(), channels);
             if (isInShardOf(view, node.getId(), master == null ? node.getId() : master)
                     && isServing(view, node.getId())) {
                 return node.getId();
@@ -77,7 +77,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     ///
     /// @throws OperatorException if it cannot be [added][#addNode]
     NodeEntry identifyNewNode(ClusterView cluster, HostAndPort address, @Nullable String master) {
-        return new NewNodes(credentials, channels).identify(address, id -> isAdded(cluster, id, master));
+        return new NewNodes(credentials, channels).identify(address, id -> isAlreadyAdded(cluster, id, master));
     }
 
     /// Gives a new master the functions of the cluster, which must be on every master.
@@ -105,8 +105,8 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
 
     /// Refuses a node that has keys. A master that has just given its slots away may still have copies of their keys,
     /// and could not follow another master with them.
-    private void requireEmpty(HostAndPort address, String id) {
-        var status = ClusterView.of(sentinels.readMap(), channels).status(id);
+    private void requireNoKeys(HostAndPort address, String id) {
+        var status = ClusterView.fetch(sentinels.readMap(), channels).status(id);
         if (status != null && status.getKeys() > 0) {
             throw new OperatorException(
                     "%s is not empty: it holds %s keys. If its slots have just moved away, it is about to delete them: try again"
@@ -116,7 +116,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
 
     /// Whether an earlier command has already added the node. If `master` is null, the node must be a master. Otherwise
     /// it must be in the shard of `master`, or still alone in a shard without slots.
-    private static boolean isAdded(ClusterView view, String id, @Nullable String master) {
+    private static boolean isAlreadyAdded(ClusterView view, String id, @Nullable String master) {
         var shard = view.shardOf(id);
         if (shard == null || master == null) {
             return shard != null && shard.getMaster().equals(id);
@@ -143,7 +143,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
     String removeNode(ClusterView view, NodeEntry leaving, Consumer<String> progress) {
         var shard = view.shardOf(leaving.getId());
         if (shard != null && shard.getReplicasCount() > 0 && view.isMaster(leaving.getId())) {
-            handOver(leaving);
+            handOverMasterRole(leaving);
         }
         if (!leaving.getFailing()) {
             ClientDrain.awaitNoRedirects(
@@ -154,7 +154,7 @@ record Membership(Credentials credentials, RpcChannels channels, Sentinels senti
         return resetNode(leaving);
     }
 
-    private void handOver(NodeEntry master) {
+    private void handOverMasterRole(NodeEntry master) {
         var reply = sentinels.handOver(HandOverRequest.newBuilder()
                 .setNodeId(master.getId())
                 .setGoal(HandOverGoal.TO_GO)

@@ -75,7 +75,7 @@ public final class NewCluster {
         var first = nodes.firstEntry().getValue();
         var sentinels = knowSentinels
                 ? options.findSentinels(addresses.getFirst(), channels)
-                : new Sentinels(List.of(newNodes.begin(first)), options.credentials(), channels);
+                : new Sentinels(List.of(newNodes.startFirstSentinel(first)), options.credentials(), channels);
         var reply = sentinels.propose(
                 Proposal.newBuilder()
                         .setCreate(createClusterProposal(layout, nodes))
@@ -119,7 +119,7 @@ public final class NewCluster {
                     joinAddresses(part.replicas()));
         }
         table.print(terminal);
-        if (layout.colocatedReplicas() > 0) {
+        if (layout.countReplicasSharingHosts() > 0) {
             terminal.printLine(terminal.styled(Style.DOUBTFUL, "[WARN]")
                     + " some replicas are on the host of their master: a failure of the host takes both");
         }

@@ -104,7 +104,7 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
     /// Makes a node run the first sentinel.
     ///
     /// @return the address of that sentinel
-    HostAndPort begin(NodeEntry first) {
+    HostAndPort startFirstSentinel(NodeEntry first) {
         channels.rememberNodes(List.of(first));
         try {
             var sentinel = joiningStub(first)
@@ -143,10 +143,10 @@ record NewNodes(Credentials credentials, RpcChannels channels, int timeoutSecond
                 .setPort(first.getPeerPort())
                 .setMap(map)
                 .build();
-        Parallel.askAll(others, other -> join(other, request));
+        Parallel.askAll(others, other -> sendJoinRequest(other, request));
     }
 
-    private JoinReply join(NodeEntry node, JoinRequest request) {
+    private JoinReply sendJoinRequest(NodeEntry node, JoinRequest request) {
         try {
             var reply = joiningStub(node).join(request);
             if (!reply.getReason().isEmpty()) {

@@ -31,7 +31,7 @@ public final class RemoveCommand implements Callable<Integer> {
     private final Terminal terminal;
 
     @Parameters(paramLabel = "NODE", description = "HOST:PORT of the node, or the beginning of its ID.")
-    private String node = "";
+    private String nodeAddressOrId = "";
 
     @Mixin
     private MoveOptions options = new MoveOptions();
@@ -40,19 +40,19 @@ public final class RemoveCommand implements Callable<Integer> {
         this.terminal = terminal;
     }
 
-    public RemoveCommand(Terminal terminal, MoveOptions options, String node) {
+    public RemoveCommand(Terminal terminal, MoveOptions options, String nodeAddressOrId) {
         this(terminal);
         this.options = options;
-        this.node = node;
+        this.nodeAddressOrId = nodeAddressOrId;
     }
 
     @Override
     public Integer call() {
-        try (var channels = new RpcChannels(options.cluster().credentials())) {
-            var seed = AddressParser.isAddress(node) ? AddressParser.parse(node) : null;
-            var sentinels = options.cluster().findSentinels(seed, channels);
+        try (var channels = new RpcChannels(options.clusterOptions().credentials())) {
+            var seed = AddressParser.isAddress(nodeAddressOrId) ? AddressParser.parse(nodeAddressOrId) : null;
+            var sentinels = options.clusterOptions().findSentinels(seed, channels);
             var view = options.finishPendingMoves(terminal, sentinels);
-            var leaving = view.findNode(node);
+            var leaving = view.findNode(nodeAddressOrId);
             var shard = view.shardOf(leaving.getId());
             boolean isLast = shard != null && shard.getReplicasCount() == 0;
             if (shard != null && isLast && shard.getSlotsCount() > 0) {
@@ -67,15 +67,16 @@ public final class RemoveCommand implements Callable<Integer> {
                 }
             }
             if (options.isDryRun()) {
-                if (!options.cluster().isJson()) {
+                if (!options.clusterOptions().isJson()) {
                     showPlan(view, leaving, isLast);
                 }
                 return 0;
             }
-            var membership = new Membership(options.cluster().credentials(), channels, sentinels);
+            var membership = new Membership(options.clusterOptions().credentials(), channels, sentinels);
             printResult(
                     HostAndPort.of(leaving),
-                    membership.removeNode(view, leaving, options.cluster().progressPrinter(terminal)));
+                    membership.removeNode(
+                            view, leaving, options.clusterOptions().progressPrinter(terminal)));
             return 0;
         }
     }
@@ -97,10 +98,10 @@ public final class RemoveCommand implements Callable<Integer> {
     }
 
     private void printResult(HostAndPort address, @Nullable String resetError) {
-        if (options.cluster().isJson()) {
+        if (options.clusterOptions().isJson()) {
             Json.print(
                     terminal,
-                    Json.object().put("removed", address.displayText()).put("reset", resetError == null));
+                    Json.newObject().put("removed", address.displayText()).put("reset", resetError == null));
             return;
         }
         terminal.printLine(

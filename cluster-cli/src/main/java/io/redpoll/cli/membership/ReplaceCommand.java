@@ -32,7 +32,7 @@ public final class ReplaceCommand implements Callable<Integer> {
 
     @Parameters(index = "1", paramLabel = "NEW", description = "HOST:PORT of an empty node.")
     @SuppressWarnings("NullAway.Init") // set by picocli
-    private HostAndPort replacement;
+    private HostAndPort newNodeAddress;
 
     @Mixin
     private ClusterReadyWaiter readyWaiter = new ClusterReadyWaiter();
@@ -53,15 +53,15 @@ public final class ReplaceCommand implements Callable<Integer> {
             var before = sentinels.mapOnlyView();
             var shard = before.requireShardOf(oldNode);
             var leaving = before.findNode(oldNode);
-            var id = membership.addNode(replacement, shard.getMaster(), readyWaiter);
+            var id = membership.addNode(newNodeAddress, shard.getMaster(), readyWaiter);
             if (id.equals(leaving.getId())) {
-                throw new OperatorException(oldNode + " and " + replacement.displayText() + " are the same node");
+                throw new OperatorException(oldNode + " and " + newNodeAddress.displayText() + " are the same node");
             }
             var resetError = membership.removeNode(sentinels.mapOnlyView(), leaving, options.progressPrinter(terminal));
             if (options.isJson()) {
                 Json.print(
                         terminal,
-                        Json.object()
+                        Json.newObject()
                                 .put("id", id)
                                 .put("shard", shard.getName())
                                 .put("removed", HostAndPort.of(leaving).displayText())
@@ -71,7 +71,7 @@ public final class ReplaceCommand implements Callable<Integer> {
             terminal.printLine("%s %s is in %s in place of %s"
                     .formatted(
                             terminal.styled(Style.GOOD, "[OK]"),
-                            replacement.displayText(),
+                            newNodeAddress.displayText(),
                             shard.getName(),
                             HostAndPort.of(leaving).displayText()));
             if (resetError != null) {

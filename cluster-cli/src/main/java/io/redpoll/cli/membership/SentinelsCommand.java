@@ -26,7 +26,7 @@ public final class SentinelsCommand {
     private SentinelsCommand() {}
 
     /// The command with its two subcommands.
-    public static CommandLine of(Terminal terminal) {
+    public static CommandLine createCommandLine(Terminal terminal) {
         return new CommandLine(new SentinelsCommand())
                 .addSubcommand(new AttachCommand(terminal))
                 .addSubcommand(new DetachCommand(terminal));

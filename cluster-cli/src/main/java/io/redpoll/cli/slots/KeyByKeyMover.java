@@ -36,11 +36,11 @@ final class KeyByKeyMover {
     }
 
     /// @throws OperatorException if a slot could not be moved; others may have been moved
-    void run(SlotPlan plan) {
+    void executePlan(SlotPlan plan) {
         var left = new ConcurrentLinkedQueue<>(plan.steps());
         try (var tasks = new Tasks<Boolean>()) {
             for (int i = 0; i < Math.min(PARALLEL_SLOTS_MAX, plan.steps().size()); i++) {
-                tasks.begin(() -> moveQueuedSlots(left));
+                tasks.submit(() -> moveQueuedSlots(left));
             }
             tasks.awaitAll(() -> {});
         }
@@ -50,7 +50,7 @@ final class KeyByKeyMover {
         Map<String, ServerConnection> clients = new HashMap<>();
         try {
             for (var step = pendingSteps.poll(); step != null && !Thread.interrupted(); step = pendingSteps.poll()) {
-                move(
+                moveSlot(
                         step,
                         connectionTo(clients, step.source().getMaster()),
                         connectionTo(clients, step.target().getMaster()));
@@ -68,7 +68,7 @@ final class KeyByKeyMover {
         return clients.computeIfAbsent(node, id -> new ServerConnection(view.address(id), credentials));
     }
 
-    private void move(Step step, ServerConnection source, ServerConnection target) {
+    private void moveSlot(Step step, ServerConnection source, ServerConnection target) {
         var slot = Integer.toString(step.slot());
         var from = step.source().getMaster();
         var to = step.target().getMaster();

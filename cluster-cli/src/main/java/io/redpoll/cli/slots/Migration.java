@@ -23,7 +23,7 @@ record Migration(
         long slotsLeft,
         long keysMoved) {
     /// The migrations that a master has begun, the latest first; none if it does not know the command.
-    static List<Migration> of(ServerConnection master) {
+    static List<Migration> readAll(ServerConnection master) {
         return master.call(List.of("CLUSTER", "GETSLOTMIGRATIONS")) instanceof List<?> all
                 ? all.stream().map(Migration::parse).toList()
                 : List.of();

@@ -34,7 +34,7 @@ public final class MoveOptions {
             names = "--max-rate",
             paramLabel = "MB",
             description = "How many megabytes of keys each master sends in a second at most (default: no limit).")
-    private int megabytesPerSecond = SlotMover.NO_LIMIT;
+    private int megabytesPerSecond = SlotMover.NO_RATE_LIMIT;
 
     @Mixin
     private ClusterOptions clusterOptions = new ClusterOptions();
@@ -48,7 +48,7 @@ public final class MoveOptions {
         return moves;
     }
 
-    public ClusterOptions cluster() {
+    public ClusterOptions clusterOptions() {
         return clusterOptions;
     }
 
@@ -77,7 +77,7 @@ public final class MoveOptions {
             terminal.printLine("%d slots are only partly moved; these come first"
                     .formatted(unfinished.steps().size()));
         }
-        new KeyByKeyMover(view, clusterOptions.credentials()).run(unfinished);
+        new KeyByKeyMover(view, clusterOptions.credentials()).executePlan(unfinished);
         return sentinels.newestMapOnlyView();
     }
 
@@ -102,13 +102,13 @@ public final class MoveOptions {
                                         .mapToLong(Migration::slotsLeft)
                                         .sum())));
             }
-            Pause.of(POLL_INTERVAL);
+            Pause.sleep(POLL_INTERVAL);
         }
     }
 
     private List<Migration> runningMigrations(HostAndPort master) {
         try (var client = new ServerConnection(master, clusterOptions.credentials())) {
-            return Migration.of(client).stream()
+            return Migration.readAll(client).stream()
                     .filter(migration -> !migration.hasEnded())
                     .toList();
         } catch (OperatorException silent) {
@@ -142,7 +142,7 @@ public final class MoveOptions {
         long beganNs = System.nanoTime();
         long keys;
         try {
-            keys = move(terminal, view, plan);
+            keys = executePlan(terminal, view, plan);
         } catch (OperatorException failure) {
             throw new OperatorException(failure.getMessage() + ". " + advice);
         }
@@ -165,11 +165,11 @@ public final class MoveOptions {
         table.print(terminal);
     }
 
-    private long move(Terminal terminal, ClusterView view, SlotPlan plan) {
+    private long executePlan(Terminal terminal, ClusterView view, SlotPlan plan) {
         var mover = new SlotMover(view, clusterOptions.credentials(), megabytesPerSecond);
         int all = plan.steps().size();
         long beganNs = System.nanoTime();
-        mover.run(plan, () -> {
+        mover.executePlan(plan, () -> {
             if (!clusterOptions.isJson() && all > 0) {
                 terminal.showProgress(progressText(mover, all, (System.nanoTime() - beganNs) / 1e9));
             }
@@ -193,7 +193,7 @@ public final class MoveOptions {
 
     private void printResult(Terminal terminal, SlotPlan plan, long keys, long milliseconds) {
         if (clusterOptions.isJson()) {
-            var result = Json.object();
+            var result = Json.newObject();
             var moves = result.putArray("moves");
             plan.slotsBySourceAndTarget()
                     .forEach((shards, slots) -> moves.addObject()

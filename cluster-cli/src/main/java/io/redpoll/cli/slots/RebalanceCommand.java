@@ -74,8 +74,9 @@ public final class RebalanceCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (var channels = new RpcChannels(options.cluster().credentials())) {
-            var view = options.finishPendingMoves(terminal, options.cluster().findSentinels(seed.address(), channels));
+        try (var channels = new RpcChannels(options.clusterOptions().credentials())) {
+            var view = options.finishPendingMoves(
+                    terminal, options.clusterOptions().findSentinels(seed.address(), channels));
             var shards = view.map().getShardsList();
             var plan = measure == Measure.SLOTS
                     ? SlotPlan.rebalance(shards)

@@ -54,8 +54,9 @@ public final class ReshardCommand implements Callable<Integer> {
 
     @Override
     public Integer call() {
-        try (var channels = new RpcChannels(options.cluster().credentials())) {
-            var view = options.finishPendingMoves(terminal, options.cluster().findSentinels(seed.address(), channels));
+        try (var channels = new RpcChannels(options.clusterOptions().credentials())) {
+            var view = options.finishPendingMoves(
+                    terminal, options.clusterOptions().findSentinels(seed.address(), channels));
             var target = view.requireShardOf(targetNode);
             var sources = (sourceNodes.isEmpty()
                             ? view.map().getShardsList().stream()

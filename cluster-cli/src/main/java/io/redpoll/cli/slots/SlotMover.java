@@ -25,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 /// Makes nodes move slots to other shards (CLUSTER MIGRATESLOTS), on all sources in parallel, and waits for them. If it
 /// is interrupted, or one source fails, it cancels the migrations that it has begun.
 final class SlotMover {
-    static final int NO_LIMIT = 0;
+    static final int NO_RATE_LIMIT = 0;
 
     private static final long POLL_INTERVAL_MS = 100;
 
@@ -40,7 +40,7 @@ final class SlotMover {
 
     private record Begun(HostAndPort source, String name) {}
 
-    /// @param megabytesPerSecond the rate limit for each source; [#NO_LIMIT] for none
+    /// @param megabytesPerSecond the rate limit for each source; [#NO_RATE_LIMIT] for none
     SlotMover(ClusterView view, Credentials credentials, int megabytesPerSecond) {
         this.view = view;
         this.credentials = credentials;
@@ -59,7 +59,7 @@ final class SlotMover {
 
     /// @param onProgress called once a second, and at the end
     /// @throws OperatorException if a slot could not be moved; others may have been moved
-    void run(SlotPlan plan, Runnable onProgress) {
+    void executePlan(SlotPlan plan, Runnable onProgress) {
         Map<ShardEntry, Map<ShardEntry, BitSet>> bySource = new LinkedHashMap<>();
         for (var step : plan.steps()) {
             bySource.computeIfAbsent(step.source(), source -> new LinkedHashMap<>())
@@ -68,7 +68,7 @@ final class SlotMover {
         }
         try (var _ = new Cleanup(this::cancelMigrations);
                 var tasks = new Tasks<Boolean>()) {
-            bySource.forEach((source, targets) -> tasks.begin(() -> move(source, targets)));
+            bySource.forEach((source, targets) -> tasks.submit(() -> migrateFromSource(source, targets)));
             tasks.awaitAll(onProgress);
             startedMigrations.clear();
         }
@@ -84,19 +84,19 @@ final class SlotMover {
         }
     }
 
-    private boolean move(ShardEntry source, Map<ShardEntry, BitSet> targets) throws InterruptedException {
+    private boolean migrateFromSource(ShardEntry source, Map<ShardEntry, BitSet> targets) throws InterruptedException {
         var address = view.address(source.getMaster());
         try (var client = new ServerConnection(address, credentials)) {
-            if (client.call(command(targets)) instanceof String reply && !reply.equals("OK")) {
+            if (client.call(migrateSlotsCommand(targets)) instanceof String reply && !reply.equals("OK")) {
                 throw moveFailure(source, reply);
             }
-            var own = ownMigrationNames(Migration.of(client), targets);
+            var own = ownMigrationNames(Migration.readAll(client), targets);
             own.forEach(name -> startedMigrations.add(new Begun(address, name)));
             int all = targets.values().stream().mapToInt(BitSet::cardinality).sum();
             long slotsBefore = 0;
             long keysBefore = 0;
             while (true) {
-                var migrations = Migration.of(client).stream()
+                var migrations = Migration.readAll(client).stream()
                         .filter(migration -> own.contains(migration.name()))
                         .toList();
                 requireNoFailure(source, migrations, targets.size());
@@ -114,7 +114,7 @@ final class SlotMover {
         }
     }
 
-    private List<String> command(Map<ShardEntry, BitSet> targets) {
+    private List<String> migrateSlotsCommand(Map<ShardEntry, BitSet> targets) {
         var command = new ArrayList<>(List.of("CLUSTER", "MIGRATESLOTS"));
         targets.forEach((target, wanted) -> {
             command.add("SLOTSRANGE");
@@ -124,7 +124,7 @@ final class SlotMover {
             }
             command.addAll(List.of("NODE", target.getMaster()));
         });
-        if (megabytesPerSecond != NO_LIMIT) {
+        if (megabytesPerSecond != NO_RATE_LIMIT) {
             command.addAll(List.of("MAXRATE", Integer.toString(megabytesPerSecond)));
         }
         return command;

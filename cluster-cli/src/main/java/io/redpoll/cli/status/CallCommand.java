@@ -46,18 +46,18 @@ public final class CallCommand implements Callable<Integer> {
     @Option(
             names = {"--only-masters", "--cluster-only-masters"},
             description = "Leave out the replicas.")
-    private boolean isOnlyMasters;
+    private boolean callsOnlyMasters;
 
     @Option(
             names = {"--only-replicas", "--cluster-only-replicas"},
             description = "Leave out the masters.")
-    private boolean isOnlyReplicas;
+    private boolean callsOnlyReplicas;
 
     @Parameters(
             arity = "1..*",
             paramLabel = "[HOST:PORT] COMMAND",
             description = "The command with its arguments, after any node or sentinel (default: "
-                    + ClusterOptions.DEFAULT_NODE + ").")
+                    + ClusterOptions.DEFAULT_NODE_HELP + ").")
     private List<String> words = List.of();
 
     @Mixin
@@ -77,7 +77,7 @@ public final class CallCommand implements Callable<Integer> {
         }
         try (var channels = new RpcChannels(options.credentials())) {
             var view = new ClusterView(options.readMap(seed, channels), Map.of(), Map.of());
-            var replies = Json.object();
+            var replies = Json.newObject();
             boolean allSucceeded = true;
             for (var node : selectedNodes(view)) {
                 Object reply = callNode(node, command);
@@ -99,10 +99,10 @@ public final class CallCommand implements Callable<Integer> {
     private List<HostAndPort> selectedNodes(ClusterView view) {
         var called = new ArrayList<HostAndPort>();
         for (var shard : view.map().getShardsList()) {
-            if (!isOnlyReplicas) {
+            if (!callsOnlyReplicas) {
                 called.add(view.address(shard.getMaster()));
             }
-            if (!isOnlyMasters) {
+            if (!callsOnlyMasters) {
                 shard.getReplicasList().forEach(id -> called.add(view.address(id)));
             }
         }

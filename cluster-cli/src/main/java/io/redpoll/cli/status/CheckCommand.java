@@ -54,7 +54,7 @@ public final class CheckCommand implements Callable<Integer> {
             boolean isHealthy = isHealthy(findings);
             var advice = rebalancingAdvice(channels);
             if (options.isJson()) {
-                var root = Json.object().put("ok", isHealthy);
+                var root = Json.newObject().put("ok", isHealthy);
                 var problems = root.putArray("problems");
                 findings.stream().filter(Finding::isProblem).forEach(finding -> problems.add(finding.text()));
                 root.set("findings", Checkup.toJson(findings));
@@ -88,8 +88,8 @@ public final class CheckCommand implements Callable<Integer> {
         while (true) {
             boolean isLast = System.nanoTime() - deadlineNs >= 0;
             try {
-                var findings =
-                        Checkup.of(options.findSentinels(seed.address(), channels), options.credentials(), channels);
+                var findings = Checkup.examineCluster(
+                        options.findSentinels(seed.address(), channels), options.credentials(), channels);
                 if (isLast || isHealthy(findings)) {
                     return findings;
                 }
@@ -98,7 +98,7 @@ public final class CheckCommand implements Callable<Integer> {
                     throw e;
                 }
             }
-            Pause.of(POLL_INTERVAL);
+            Pause.sleep(POLL_INTERVAL);
         }
     }
 

@@ -70,14 +70,14 @@ public final class Checkup {
 
         /// Asks every sentinel for its cluster map, and every node for its state and its CLUSTER SLOTS.
         static Evidence collect(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
-            var newest = sentinels.latestMap();
+            var newest = sentinels.readLatestMap();
             var answers = new ConcurrentHashMap<HostAndPort, ClusterMap>();
             var reasons = new ConcurrentHashMap<HostAndPort, String>();
             var refusing = new ConcurrentSkipListSet<String>();
             var failoverProblems = new ConcurrentSkipListSet<String>();
             Parallel.askAll(sentinels.addresses(), sentinel -> {
                 try {
-                    answers.put(sentinel, sentinels.mapOf(sentinel));
+                    answers.put(sentinel, sentinels.readMapOfSentinel(sentinel));
                     failoverProblems.addAll(sentinels.askForAdvice(sentinel).getFailoverProblemsList());
                 } catch (NoAnswerException e) {
                     reasons.put(sentinel, String.valueOf(e.getMessage()));
@@ -97,7 +97,7 @@ public final class Checkup {
                     newest = map.getVersion() > newest.getVersion() ? map : newest;
                 }
             }
-            var view = ClusterView.of(newest, channels, sentinels.readTimeoutSeconds());
+            var view = ClusterView.fetch(newest, channels, sentinels.readTimeoutSeconds());
             var routes = new ConcurrentHashMap<String, List<String>>();
             var info = new ConcurrentHashMap<String, Map<String, String>>();
             var unanswered = new ConcurrentHashMap<String, String>();
@@ -157,7 +157,7 @@ public final class Checkup {
     /// Examines a cluster.
     ///
     /// @throws OperatorException if there is no cluster, or if it does not answer
-    public static List<Finding> of(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
+    public static List<Finding> examineCluster(Sentinels sentinels, Credentials credentials, RpcChannels channels) {
         var checkup = new Checkup(Evidence.collect(sentinels, credentials, channels));
         checkup.checkMasters();
         checkup.checkSentinels(EmbeddedGroupCheck.findProblems(checkup.view, channels, sentinels.readTimeoutSeconds()));
@@ -166,7 +166,7 @@ public final class Checkup {
         checkup.checkResourceLimits();
         checkup.checkReplicaLinks();
         checkup.checkSlotCoverage();
-        checkup.checkRoutes();
+        checkup.checkSlotRouting();
         checkup.checkUndoneWrites();
         return List.copyOf(checkup.findings);
     }
@@ -230,7 +230,7 @@ public final class Checkup {
     }
 
     public static ArrayNode toJson(List<Finding> findings) {
-        var list = Json.object().putArray("findings");
+        var list = Json.newObject().putArray("findings");
         for (var finding : findings) {
             list.addObject()
                     .put("kind", finding.kind().name())
@@ -306,7 +306,7 @@ public final class Checkup {
 
     private void checkResourceLimits() {
         int before = findings.size();
-        evidence.infoByNode().forEach((id, info) -> findings.addAll(NodeAlerts.of(view.address(id), info)));
+        evidence.infoByNode().forEach((id, info) -> findings.addAll(NodeAlerts.findAlerts(view.address(id), info)));
         reportOkIfNoFindingsSince(before, "no node is short of memory, connections or disk space");
     }
 
@@ -354,7 +354,7 @@ public final class Checkup {
         reportOkIfNoFindingsSince(before, "all %d slots belong to a shard".formatted(HashSlot.COUNT));
     }
 
-    private void checkRoutes() {
+    private void checkSlotRouting() {
         int before = findings.size();
         evidence.slotOwnersByNode().forEach((id, route) -> {
             var wrong = new BitSet(HashSlot.COUNT);

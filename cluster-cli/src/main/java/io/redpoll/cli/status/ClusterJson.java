@@ -10,7 +10,7 @@ public final class ClusterJson {
     private ClusterJson() {}
 
     public static ObjectNode of(ClusterView view) {
-        var root = Json.object().put("version", view.map().getVersion()).put("keys", view.totalKeys());
+        var root = Json.newObject().put("version", view.map().getVersion()).put("keys", view.totalKeys());
         var shards = root.putArray("shards");
         for (var shard : view.map().getShardsList()) {
             var entry = shards.addObject()

@@ -36,7 +36,7 @@ public final class InfoCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
+            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
             if (options.isJson()) {
                 Json.print(terminal, ClusterJson.of(view));
             } else {

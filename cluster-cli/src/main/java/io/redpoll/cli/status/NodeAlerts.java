@@ -43,9 +43,9 @@ final class NodeAlerts {
     }
 
     /// @param info the fields of the node's INFO; rules whose fields are missing are skipped
-    static List<Finding> of(HostAndPort node, Map<String, String> info) {
+    static List<Finding> findAlerts(HostAndPort node, Map<String, String> info) {
         var alerts = new NodeAlerts(node, info);
-        alerts.memory();
+        alerts.checkMemory();
         alerts.checkSystemMemory();
         alerts.checkConnections();
         alerts.checkLastFileWrite("rdb_last_bgsave_status", "BGSAVE");
@@ -58,7 +58,7 @@ final class NodeAlerts {
         return alerts.findings;
     }
 
-    private void memory() {
+    private void checkMemory() {
         double used = infoRatio("used_memory", "maxmemory");
         if (used <= MEMORY_RATIO_MAX || !"noeviction".equals(info.get("maxmemory_policy"))) {
             return;

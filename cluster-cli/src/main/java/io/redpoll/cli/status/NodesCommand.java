@@ -44,7 +44,7 @@ public final class NodesCommand implements Callable<Integer> {
     @Override
     public Integer call() {
         try (var channels = new RpcChannels(options.credentials())) {
-            var view = ClusterView.of(options.readMap(seed.address(), channels), channels);
+            var view = ClusterView.fetch(options.readMap(seed.address(), channels), channels);
             if (options.isJson()) {
                 Json.print(terminal, toJson(view));
             } else {
@@ -57,17 +57,17 @@ public final class NodesCommand implements Callable<Integer> {
     private void printTable(ClusterView view) {
         var table = new TextTable("id", "address", "shard", "role", "state", ">keys", ">offset", ">lag");
         for (var shard : view.map().getShardsList()) {
-            ClusterView.memberIds(shard).forEach(id -> table.addRow(cells(view, new Line(view, view.node(id)))));
+            ClusterView.memberIds(shard).forEach(id -> table.addRow(rowCells(view, new Line(view, view.node(id)))));
         }
         for (var node : view.map().getNodesList()) {
             if (view.shardOf(node.getId()) == null) {
-                table.addRow(cells(view, new Line(view, node)));
+                table.addRow(rowCells(view, new Line(view, node)));
             }
         }
         table.print(terminal);
     }
 
-    private Object[] cells(ClusterView view, Line line) {
+    private Object[] rowCells(ClusterView view, Line line) {
         var status = view.status(line.node.getId());
         return new Object[] {
             line.node.getId(),
@@ -142,7 +142,7 @@ public final class NodesCommand implements Callable<Integer> {
     }
 
     public static ObjectNode toJson(ClusterView view) {
-        var root = Json.object().put("version", view.map().getVersion());
+        var root = Json.newObject().put("version", view.map().getVersion());
         var nodes = root.putArray("nodes");
         for (var node : view.map().getNodesList()) {
             var line = new Line(view, node);

@@ -11,7 +11,7 @@ public final class Json {
 
     private Json() {}
 
-    public static ObjectNode object() {
+    public static ObjectNode newObject() {
         return JsonNodeFactory.instance.objectNode();
     }
 

@@ -6,7 +6,7 @@ import java.time.Duration;
 public final class Pause {
     private Pause() {}
 
-    public static void of(Duration time) {
+    public static void sleep(Duration time) {
         try {
             Thread.sleep(time);
         } catch (InterruptedException e) {

@@ -15,12 +15,12 @@ import java.util.concurrent.TimeoutException;
 public final class Tasks<T> implements AutoCloseable {
     private static final long PROGRESS_INTERVAL_MS = 1_000;
 
-    private final ExecutorService threads = Executors.newThreadPerTaskExecutor(
+    private final ExecutorService executor = Executors.newThreadPerTaskExecutor(
             Thread.ofPlatform().daemon().name("task-", 0).factory());
     private final List<Future<T>> tasks = new ArrayList<>();
 
-    public void begin(Callable<T> task) {
-        tasks.add(threads.submit(task));
+    public void submit(Callable<T> task) {
+        tasks.add(executor.submit(task));
     }
 
     /// Waits for all tasks.
@@ -60,6 +60,6 @@ public final class Tasks<T> implements AutoCloseable {
     @Override
     public void close() {
         tasks.forEach(task -> task.cancel(true));
-        threads.close();
+        executor.close();
     }
 }

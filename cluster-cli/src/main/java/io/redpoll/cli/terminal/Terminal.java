@@ -71,7 +71,7 @@ public final class Terminal {
         out.flush();
     }
 
-    public void error(String text) {
+    public void printError(String text) {
         endProgress();
         err.println(styled(Style.BAD, "[ERR]") + " " + text);
         err.flush();

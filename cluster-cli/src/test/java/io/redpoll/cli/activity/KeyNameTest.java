@@ -29,6 +29,6 @@ class KeyNameTest {
     @Test
     void keyRoundTripsThroughItsId() {
         var key = new byte[] {0, -1, '?', '/', 62};
-        assertArrayEquals(key, KeyName.decodeId(KeyName.of(key).id()));
+        assertArrayEquals(key, KeyName.decodeId(KeyName.of(key).urlSafeId()));
     }
 }

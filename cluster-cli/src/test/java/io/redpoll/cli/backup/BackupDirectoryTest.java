@@ -47,7 +47,7 @@ class BackupDirectoryTest {
     }
 
     private void write() throws IOException {
-        try (var file = directory.begin(FILE)) {
+        try (var file = directory.openTempFile(FILE)) {
             file.write(ByteBuffer.wrap(RDB));
             directory.commitTempFile(FILE, file);
         }
@@ -66,9 +66,9 @@ class BackupDirectoryTest {
     void backupCanBeReadBack() throws IOException {
         write();
         var manifest = manifest(BackupManifest.FORMAT_VERSION, shard(2, ""));
-        directory.write(manifest);
+        directory.writeManifest(manifest);
         assertEquals(manifest, directory.readManifest());
-        directory.verify(manifest.shards().getFirst());
+        directory.verifyShardFile(manifest.shards().getFirst());
         try (var files = Files.list(directory.file(""))) {
             assertEquals(2, files.count(), "nothing unfinished is left");
         }
@@ -78,7 +78,7 @@ class BackupDirectoryTest {
     void aManifestOfAnEarlierVersionNamesNoCopies() throws IOException {
         write();
         var manifest = manifest(BackupManifest.FORMAT_VERSION, shard(2, ""));
-        directory.write(manifest);
+        directory.writeManifest(manifest);
         assertFalse(Files.readString(directory.file("manifest.json")).contains("copies"));
         assertEquals(manifest, directory.readManifest());
     }
@@ -87,7 +87,7 @@ class BackupDirectoryTest {
     @Test
     void copiesOfOtherShardsAreNotRestored() throws IOException {
         write();
-        directory.write(manifest(BackupManifest.FORMAT_VERSION, shard(2, "7 15000-15500")));
+        directory.writeManifest(manifest(BackupManifest.FORMAT_VERSION, shard(2, "7 15000-15500")));
         var shown = new ArrayList<String>();
         directory.readShard(directory.readManifest().shards().getFirst(), _ -> true, show(shown, new ArrayList<>()));
         assertEquals(List.of("lib", "b 0"), shown);
@@ -107,7 +107,7 @@ class BackupDirectoryTest {
     @Test
     void aManifestWithImpossibleSlotsIsDamaged() throws IOException {
         write();
-        directory.write(manifest(BackupManifest.FORMAT_VERSION, shard(2, "7-8")));
+        directory.writeManifest(manifest(BackupManifest.FORMAT_VERSION, shard(2, "7-8")));
         var text = Files.readString(directory.file("manifest.json"));
         for (var slots : List.of("8-7", "16384", "-1", "7-", "1-2-3", "7  8", "x")) {
             Files.writeString(directory.file("manifest.json"), text.replace("7-8", slots));
@@ -117,7 +117,7 @@ class BackupDirectoryTest {
 
     @Test
     void newerFormatVersionIsRefused() {
-        directory.write(manifest(BackupManifest.FORMAT_VERSION + 1));
+        directory.writeManifest(manifest(BackupManifest.FORMAT_VERSION + 1));
         assertThrows(OperatorException.class, directory::readManifest);
     }
 
@@ -129,14 +129,14 @@ class BackupDirectoryTest {
             var damaged = RDB.clone();
             damaged[i] ^= 1;
             Files.write(directory.file(FILE), damaged);
-            assertThrows(OperatorException.class, () -> directory.verify(shard));
+            assertThrows(OperatorException.class, () -> directory.verifyShardFile(shard));
         }
     }
 
     @Test
     void aFileWithOtherKeysIsRefused() throws IOException {
         write();
-        assertThrows(OperatorException.class, () -> directory.verify(shard(3, "")));
+        assertThrows(OperatorException.class, () -> directory.verifyShardFile(shard(3, "")));
     }
 
     @Test

@@ -25,7 +25,7 @@ class BackupManifestTest {
                 .addTransfers(
                         SlotTransfer.newBuilder().setSource("a").setTarget("b").addSlots(SlotRanges.range(8, 20)))
                 .build();
-        assertEquals("", BackupManifest.copiedSlotRanges(map, map.getShards(0)));
-        assertEquals("7-20", BackupManifest.copiedSlotRanges(map, map.getShards(1)));
+        assertEquals("", BackupManifest.slotRangesWithCopiedKeys(map, map.getShards(0)));
+        assertEquals("7-20", BackupManifest.slotRangesWithCopiedKeys(map, map.getShards(1)));
     }
 }

@@ -25,7 +25,7 @@ class BackupSeriesTest {
         var series = series(day);
         var directory = new BackupDirectory(series.unfinishedDirectory());
         directory.create();
-        directory.write(new BackupManifest(BackupManifest.FORMAT_VERSION, "x", "2026", 3, 1.5, List.of()));
+        directory.writeManifest(new BackupManifest(BackupManifest.FORMAT_VERSION, "x", "2026", 3, 1.5, List.of()));
         return series.renameToFinalName();
     }
 

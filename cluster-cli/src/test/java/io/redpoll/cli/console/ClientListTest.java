@@ -15,7 +15,7 @@ class ClientListTest {
     }
 
     @Test
-    void applicationsAreSortedByConnectionsAndShowTheBusiest() {
+    void listIsSortedByConnectionCountAndIncludesTheBusiestClient() {
         var before = new StringBuilder();
         for (int id = 0; id < 200; id++) {
             before.append(line(id, "10.0.1." + id, 0)).append(line(1000 + id, "10.0.1." + id, 0));

@@ -23,10 +23,10 @@ class FailoversTest {
     @Test
     void theTimeWithoutAMasterDoesNotDependOnTheClock() {
         long hourMs = TimeUnit.HOURS.toMillis(1);
-        failovers.observe(view("a", "a"), 5 * hourMs, TimeUnit.SECONDS.toNanos(1));
-        failovers.observe(view("a", ""), 5 * hourMs, TimeUnit.SECONDS.toNanos(2));
+        failovers.detectFailovers(view("a", "a"), 5 * hourMs, TimeUnit.SECONDS.toNanos(1));
+        failovers.detectFailovers(view("a", ""), 5 * hourMs, TimeUnit.SECONDS.toNanos(2));
         var after = view("b", "b");
-        failovers.observe(after, 4 * hourMs, TimeUnit.SECONDS.toNanos(4));
+        failovers.detectFailovers(after, 4 * hourMs, TimeUnit.SECONDS.toNanos(4));
         var shown = failovers.toJson().get(0);
         assertEquals(4 * hourMs, shown.get("at").asLong());
         assertEquals(3000, shown.get("withoutMasterMs").asLong());
@@ -34,15 +34,15 @@ class FailoversTest {
 
     @Test
     void plannedFailoverDoesNotReportEarlierLosses() {
-        failovers.observe(view("a", Map.of("a", MASTER)), 0, 0);
-        failovers.observe(view("b", Map.of("b", MASTER)), 0, 0);
+        failovers.detectFailovers(view("a", Map.of("a", MASTER)), 0, 0);
+        failovers.detectFailovers(view("b", Map.of("b", MASTER)), 0, 0);
         assertFalse(failovers.toJson().get(0).has("undoneBytes"));
-        failovers.observe(view("b", Map.of("b", MASTER, "a", replica(5000))), 0, 0);
+        failovers.detectFailovers(view("b", Map.of("b", MASTER, "a", replica(5000))), 0, 0);
         assertEquals(5000, failovers.toJson().get(0).get("undoneBytes").asLong());
 
         var again = MASTER.toBuilder().setUndoneBytes(5000).build();
-        failovers.observe(view("a", Map.of("a", again, "b", replica(0))), 0, 0);
-        failovers.observe(view("b", Map.of("b", MASTER, "a", replica(5000))), 0, 0);
+        failovers.detectFailovers(view("a", Map.of("a", again, "b", replica(0))), 0, 0);
+        failovers.detectFailovers(view("b", Map.of("b", MASTER, "a", replica(5000))), 0, 0);
         var shown = failovers.toJson();
         assertEquals(
                 List.of(0L, 0L, 5000L),

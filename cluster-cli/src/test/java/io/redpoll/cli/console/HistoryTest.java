@@ -31,7 +31,7 @@ class HistoryTest {
     }
 
     @Test
-    void aNodeThatIsTooSlowToAnswerIsNotIdle() {
+    void slowNodeIsShownAsUnknownRatherThanIdle() {
         add(1, 1, 2);
         history.addSample(
                 2000, Map.of("n0", new ActivityStats(Map.of(Metric.P99, 5.0), Map.of()), "n1", ActivityStats.UNKNOWN));

@@ -24,7 +24,7 @@ class ReplyTextTest {
                 2) 1) (integer) 1
                    2) (nil)
                 3) (empty array)
-                4) (error) ERR no""", ReplyText.of(reader.readAtMost(1000)));
+                4) (error) ERR no""", ReplyText.formatReply(reader.readAtMost(1000)));
         assertFalse(reader.isTruncated());
     }
 
@@ -34,16 +34,16 @@ class ReplyTextTest {
             "$4000000000|" + "x".repeat(1000), "*4000000000|" + "$0||".repeat(1000), "*1|".repeat(1000)
         }) {
             var reader = reader(reply);
-            assertTrue(ReplyText.of(reader.readAtMost(900)).length() <= 900);
+            assertTrue(ReplyText.formatReply(reader.readAtMost(900)).length() <= 900);
             assertTrue(reader.isTruncated());
         }
     }
 
     @Test
-    void theLineAfterALongOneIsComplete() throws IOException {
+    void lineAfterATruncatedLineIsReadCompletely() throws IOException {
         var reader = reader("+" + "x".repeat(100) + "|+next|");
-        assertEquals("x".repeat(9), ReplyText.of(reader.readAtMost(10)));
+        assertEquals("x".repeat(9), ReplyText.formatReply(reader.readAtMost(10)));
         assertTrue(reader.isTruncated());
-        assertEquals("next", ReplyText.of(reader.readAtMost(10)));
+        assertEquals("next", ReplyText.formatReply(reader.readAtMost(10)));
     }
 }

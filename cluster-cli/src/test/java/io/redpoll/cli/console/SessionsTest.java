@@ -118,7 +118,7 @@ class SessionsTest {
     }
 
     @Test
-    void problemsStayWhileTheClusterIsCheckedAgain() throws InterruptedException {
+    void problemsStayVisibleDuringTheNextCheck() throws InterruptedException {
         var session = logIn("default", "");
         await(session, state -> state.has("findings") && !state.get("checking").asBoolean());
         promote(other, one);
@@ -162,7 +162,7 @@ class SessionsTest {
     }
 
     @Test
-    void withoutSentinelsTheNodesAreStillObserved() throws Exception {
+    void nodesAreStillPolledWithoutSentinels() throws Exception {
         var session = logIn("default", "");
         await(session, state -> state.path("version").asInt(0) == 1);
         for (var node : List.of(one, other)) {

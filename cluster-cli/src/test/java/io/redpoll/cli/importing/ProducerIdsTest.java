@@ -17,14 +17,14 @@ class ProducerIdsTest {
     }
 
     @Test
-    void duplicatesAreLeftOut() {
+    void duplicateEntriesAreSkipped() {
         assertRemoved("", "XADD k IDMP producer id * f v");
         assertRemoved("", "XADD k IDMPAUTO producer MAXLEN ~ 5 * f v");
         assertRemoved("XADD k * f v", "XADD k * f v");
     }
 
     @Test
-    void fieldsAreLeftAsTheyAre() {
+    void entryFieldsAreNotChanged() {
         assertRemoved("XADD IDMP 1-1 IDMP IDMP a b", "XADD IDMP 1-1 IDMP IDMP a b");
         assertRemoved("XADD k MAXLEN", "XADD k MAXLEN");
         assertRemoved("XADD k", "XADD k IDMP producer");

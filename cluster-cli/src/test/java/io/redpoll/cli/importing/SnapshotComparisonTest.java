@@ -35,7 +35,7 @@ class SnapshotComparisonTest {
                 true,
                 false,
                 0);
-        comparison.run();
+        comparison.compareAll();
         assertEquals(List.of(), comparison.differenceLines());
         assertEquals(1, comparison.comparedKeyCount());
     }

@@ -22,8 +22,9 @@ class SourcesTest {
             source.nodesReply = source.id() + " :0@0 myself,master - 0 0 1 connected 0-8191 [7->-" + target.id() + "]";
             target.nodesReply =
                     target.id() + " :0@0 myself,master - 0 0 1 connected 8192-16383 [7-<-" + source.id() + "]";
-            var masters = Sources.of(new SourceAddress(source.address(), null, null, false, ""), new Credentials())
-                    .masters();
+            var masters = Sources.discover(
+                            new SourceAddress(source.address(), null, null, false, ""), new Credentials())
+                    .slotsByMaster();
             assertEquals(
                     8192, Objects.requireNonNull(masters.get(source.address())).cardinality());
             assertEquals(

@@ -33,10 +33,10 @@ class LayoutTest {
     }
 
     @Test
-    void onOneHostTheFirstNodesAreMasters() {
+    void firstNodesBecomeMastersOnASingleHost() {
         var layout = Layout.of(nodes("h:1", "h:2", "h:3", "h:4", "h:5", "h:6"), 1);
         assertEquals("h:1<h:4 h:2<h:5 h:3<h:6", text(layout));
-        assertEquals(3, layout.colocatedReplicas());
+        assertEquals(3, layout.countReplicasSharingHosts());
     }
 
     @Test
@@ -47,7 +47,7 @@ class LayoutTest {
     }
 
     @Test
-    void mastersAreOnDifferentHostsAndReplicasOnOthers() {
+    void mastersAndTheirReplicasAreSpreadOverHosts() {
         var layout = Layout.of(nodes("a:1", "a:2", "b:1", "b:2", "c:1", "c:2"), 1);
         assertEquals(
                 3,
@@ -55,19 +55,19 @@ class LayoutTest {
                         .map(part -> part.master().host())
                         .distinct()
                         .count());
-        assertEquals(0, layout.colocatedReplicas());
+        assertEquals(0, layout.countReplicasSharingHosts());
     }
 
     @Test
     void replicasAreSwappedIfTheLastShardWouldBeOnOneHost() {
         var layout = Layout.of(nodes("a:1", "b:1", "c:1", "b:2", "a:2", "c:2"), 1);
-        assertEquals(0, layout.colocatedReplicas());
+        assertEquals(0, layout.countReplicasSharingHosts());
     }
 
     @Test
     void twoReplicasOfAShardAreOnTwoHosts() {
         var layout = Layout.of(nodes("a:1", "a:2", "a:3", "b:1", "b:2", "b:3", "c:1", "c:2", "c:3"), 2);
-        assertEquals(0, layout.colocatedReplicas());
+        assertEquals(0, layout.countReplicasSharingHosts());
     }
 
     @Test

@@ -21,7 +21,7 @@ class NodeAlertsTest {
             int colon = field.indexOf(':');
             info.put(field.substring(0, colon), field.substring(colon + 1));
         }
-        return NodeAlerts.of(new HostAndPort("h", 1), info).stream()
+        return NodeAlerts.findAlerts(new HostAndPort("h", 1), info).stream()
                 .map(Finding::text)
                 .toList();
     }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 public final class AofRollback {
     private static final CommandSink IGNORING_SINK = new CommandSink() {
         @Override
-        public void command(int db, Slice[] arguments, int count) {}
+        public void onCommand(int db, Slice[] arguments, int count) {}
 
         @Override
         public long loadSnapshot(Path path, long address, long size) {

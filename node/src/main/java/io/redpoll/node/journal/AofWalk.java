@@ -248,7 +248,7 @@ final class AofWalk {
 
     private void deliverCommand(RespCursor cursor, long at) throws IOException {
         try {
-            visitor.command(selectedDb, cursor.arguments(), cursor.argumentCount());
+            visitor.onCommand(selectedDb, cursor.arguments(), cursor.argumentCount());
         } catch (IllegalArgumentException e) {
             throw new JournalException(
                     "Cannot run a command of the append-only file %s, at byte %d: %s. The node does not start with a part of its data. If a module or a newer version wrote the command, start that version with the same modules. %s"
@@ -773,8 +773,8 @@ final class AofWalk {
     static Visitor visitorFor(CommandSink sink) {
         return new Visitor() {
             @Override
-            public void command(int db, Slice[] arguments, int count) {
-                sink.command(db, arguments, count);
+            public void onCommand(int db, Slice[] arguments, int count) {
+                sink.onCommand(db, arguments, count);
             }
 
             @Override

@@ -12,13 +12,13 @@ public interface CommandSink {
     ///     reused after this returns, but their bytes stay valid until [#onFileEnd()]
     /// @param count the number of arguments, including the name
     /// @throws IllegalArgumentException if there is no such command
-    void command(int db, Slice[] arguments, int count);
+    void onCommand(int db, Slice[] arguments, int count);
 
     /// Called before a command is read, because each argument that is kept takes heap memory.
     /// May throw to end the load.
     ///
     /// @param count the number of its arguments, including the name
-    /// @return how many of them [#command] needs; SELECT needs 2
+    /// @return how many of them [#onCommand] needs; SELECT needs 2
     default int argumentCountToKeep(int count) {
         return count;
     }

@@ -102,7 +102,7 @@ final class CutSearch implements AofWalk.Visitor {
     }
 
     @Override
-    public void command(int db, Slice[] arguments, int count) {
+    public void onCommand(int db, Slice[] arguments, int count) {
         if (cutPlace == null) {
             keptCommandCount++;
         }

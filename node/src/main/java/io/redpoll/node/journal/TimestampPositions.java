@@ -44,5 +44,5 @@ final class TimestampPositions implements AofWalk.Visitor {
     }
 
     @Override
-    public void command(int db, Slice[] arguments, int count) {}
+    public void onCommand(int db, Slice[] arguments, int count) {}
 }

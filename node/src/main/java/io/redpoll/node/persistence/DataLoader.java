@@ -160,7 +160,7 @@ public final class DataLoader {
         try (var replay = new Replay(appliers, into, compaction)) {
             loaded = new AofLoader(appendOnlyFile.activeFileConfig(), disk).load(new CommandSink() {
                 @Override
-                public void command(int db, Slice[] arguments, int count) {
+                public void onCommand(int db, Slice[] arguments, int count) {
                     replay.apply(db, arguments, count);
                 }
 

@@ -108,14 +108,14 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public boolean isCaughtUp() {
+    public boolean hasCompleteCopy() {
         return masterLinks.hasCompleteCopy()
                 && !lostWritesCheck.isStillEmpty()
                 && !data.servingState().hasRestriction(ServingState.SHUTTING_DOWN);
     }
 
     @Override
-    public void setCaughtUp(boolean isCaughtUp) {
+    public void setHasCompleteCopy(boolean isCaughtUp) {
         masterLinks.setHasCompleteCopy(isCaughtUp);
     }
 
@@ -133,7 +133,7 @@ final class RoleEffects implements ShardRole.Effects {
     }
 
     @Override
-    public void awaitWrites() {
+    public void awaitWritesInProgress() {
         failoverPause.onSteppedDown();
         writeBarrier.awaitRunningWrites();
     }

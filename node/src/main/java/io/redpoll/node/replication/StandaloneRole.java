@@ -131,7 +131,7 @@ final class StandaloneRole {
                 || (loaded != null && loaded.mayLackRecentWrites())
                 || (hasSentinels() && wasAofCreatedFromRdb(loaded));
         if (isOld) {
-            effects.setCaughtUp(false);
+            effects.setHasCompleteCopy(false);
         }
         if (needsElection(loaded, isOld, strict)) {
             LOG.log(

@@ -89,7 +89,7 @@ final class StatusReporter {
                 .setHost(ownAddress.getHost())
                 .setPort(ownAddress.getPort())
                 .setPeerPort(ownAddress.getPeerPort())
-                .setCaughtUp(roleEffects.isCaughtUp())
+                .setCaughtUp(roleEffects.hasCompleteCopy())
                 .setNewerReplica(lostWritesCheck.replicaIdWithNewerWrites())
                 .setInFullSync(roleEffects.isInFullSync())
                 .setClusterEnabled(data.servingState().isClusterEnabled())

@@ -39,7 +39,7 @@ public final class Feed implements Quorum.Member {
 
         /// The source of this node's journal; null while it is a replica that has lost its master.
         @Nullable
-        ReplicationChain upstream();
+        ReplicationChain replicationChain();
     }
 
     /// The connection to the replica.
@@ -265,7 +265,7 @@ public final class Feed implements Quorum.Member {
     /// Asks the replica to confirm that it still follows, if nothing was sent for a while or a reply waits for
     /// that. Sends nothing if this node is a replica that has lost its own master.
     public void sendHeartbeatIfDue() {
-        if ((timeUntilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.upstream() != null) {
+        if ((timeUntilHeartbeatNs() <= 0 || progress.isConfirmationDue()) && node.replicationChain() != null) {
             send(Frames.newBuilder().setOffset(journalReader == null ? 0 : journalReader.endPosition()));
         }
     }
@@ -304,7 +304,7 @@ public final class Feed implements Quorum.Member {
 
     /// Whether nothing more must be sent. The caller then [closes][#close()] the feed.
     public boolean hasEnded() {
-        var current = node.upstream();
+        var current = node.replicationChain();
         if (endReason != null) {
             return true;
         }

@@ -76,7 +76,7 @@ public final class FeedReceiver {
         /// Whether the data of a master that lacks some of the data here may replace it.
         ///
         /// @param loss what would be lost
-        boolean allowsReplacement(Master master, String loss) throws IOException, InterruptedException;
+        boolean allowsDataReplacement(Master master, String loss) throws IOException, InterruptedException;
 
         /// Keeps the data in a file, before a master replaces it that has no history in common with it.
         ///
@@ -98,7 +98,7 @@ public final class FeedReceiver {
         void append(Frames frames);
 
         /// Waits while the append-only file is too far behind, unless the disk is full.
-        void awaitDisk();
+        void awaitAofCatchUp();
 
         /// Called when this node has the master's data.
         void onLinkUp();
@@ -440,7 +440,7 @@ public final class FeedReceiver {
             return;
         }
         var loss = masterMayReplaceData() ? null : masterCheck.overridableRefusalReason(welcome, history);
-        if (loss != null && node.allowsReplacement(master, loss)) {
+        if (loss != null && node.allowsDataReplacement(master, loss)) {
             needsFullSync = true;
             reconnectToReplaceData();
             return;
@@ -574,7 +574,7 @@ public final class FeedReceiver {
             acknowledge();
         }
         if (journal.file().isCongested()) {
-            node.awaitDisk();
+            node.awaitAofCatchUp();
             disconnectIfDiskFull();
         }
     }

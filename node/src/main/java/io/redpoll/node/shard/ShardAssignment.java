@@ -105,7 +105,7 @@ public final class ShardAssignment {
         effects.stopFollowing();
         if (keepsKeys || effects.keyCount() == 0) { // checked again after the last write has ended
             identity.joinShard(next.getId());
-            effects.setCaughtUp(false);
+            effects.setHasCompleteCopy(false);
         }
     }
 

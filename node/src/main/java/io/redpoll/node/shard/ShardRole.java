@@ -55,9 +55,9 @@ public final class ShardRole {
         boolean isInFullSync();
 
         /// Whether the data here is a complete state of the shard, even if it is old, and stays available.
-        boolean isCaughtUp();
+        boolean hasCompleteCopy();
 
-        void setCaughtUp(boolean isCaughtUp);
+        void setHasCompleteCopy(boolean isCaughtUp);
 
         /// Holds back the commands of clients, because the master is unknown.
         void holdCommands();
@@ -67,7 +67,7 @@ public final class ShardRole {
 
         /// Waits until all writes in progress have ended. No new write begins, because the node is no longer the
         /// master.
-        void awaitWrites();
+        void awaitWritesInProgress();
 
         /// Called when this node has stepped down: ends the replicas' streams, drops held replies, and unblocks
         /// blocked clients.
@@ -211,7 +211,7 @@ public final class ShardRole {
                 .setReason(refusal == null ? "" : refusal)
                 .setPromisedEpoch(identity.promisedEpoch())
                 .setPosition(EpochTables.endPosition(journal))
-                .setCaughtUp(effects.isCaughtUp())
+                .setCaughtUp(effects.hasCompleteCopy())
                 .setNodeId(identity.nodeId())
                 .setShardId(identity.shardId())
                 .setIncarnation(incarnation)
@@ -332,7 +332,7 @@ public final class ShardRole {
         effects.runBetweenSnapshots(() -> journal.beginEpoch(epoch, coordinator));
         effects.onEpochBegun();
         masterState.setEpoch(epoch);
-        effects.setCaughtUp(true);
+        effects.setHasCompleteCopy(true);
         if (!isMaster()) {
             servingState.setMasterGeneration(++masterPeriodCount);
         }
@@ -359,7 +359,7 @@ public final class ShardRole {
         masterState.setMaster(false);
         servingState.addRestrictions(ServingState.REPLICA);
         servingState.liftRestrictions(ServingState.TOO_FEW_REPLICAS | ServingState.NO_QUORUM);
-        effects.awaitWrites();
+        effects.awaitWritesInProgress();
         long ended = servingState.masterGeneration();
         servingState.setMasterGeneration(0);
         effects.onMasterPeriodEnded(ended, reason);

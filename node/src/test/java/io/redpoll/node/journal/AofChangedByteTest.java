@@ -195,7 +195,7 @@ class AofChangedByteTest {
         disk.put(LOG.resolve("appendonly.aof.1.base.aof"), base.getBytes(ISO_8859_1));
         var sink = new CommandSink() {
             @Override
-            public void command(int db, Slice[] arguments, int count) {}
+            public void onCommand(int db, Slice[] arguments, int count) {}
 
             @Override
             public long loadSnapshot(Path path, long address, long size) {

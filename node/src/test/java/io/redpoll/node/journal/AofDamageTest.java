@@ -43,7 +43,7 @@ class AofDamageTest {
         private long sum;
 
         @Override
-        public void command(int db, Slice[] arguments, int count) {
+        public void onCommand(int db, Slice[] arguments, int count) {
             sum = sum * 31 + db;
             for (int i = 0; i < count; i++) {
                 sum = sum * 31 + arguments[i].length();

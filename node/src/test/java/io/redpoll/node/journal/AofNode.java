@@ -62,7 +62,7 @@ final class AofNode implements AutoCloseable {
     static AofLoadResult load(Disk disk, JournalConfig config, List<String> commands) throws IOException {
         return new AofLoader(config, disk).load(new CommandSink() {
             @Override
-            public void command(int db, Slice[] arguments, int count) {
+            public void onCommand(int db, Slice[] arguments, int count) {
                 commands.add(db + ": " + words(arguments, count));
             }
         });
@@ -145,7 +145,7 @@ final class AofNode implements AutoCloseable {
 
     private final class Recorder implements CommandSink {
         @Override
-        public void command(int db, Slice[] arguments, int count) {
+        public void onCommand(int db, Slice[] arguments, int count) {
             commands.add(db + ": " + words(arguments, count));
             if (arguments[0].is("SET")) {
                 keys.put(db + "/" + arguments[1], arguments[2].prefixAsText(Integer.MAX_VALUE));

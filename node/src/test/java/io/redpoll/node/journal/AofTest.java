@@ -700,7 +700,7 @@ class AofTest {
             disk.put(LOG.resolve("x.base.rdb"), bytes);
             var loaded = new AofLoader(AofNode.CONFIG, disk).load(new CommandSink() {
                 @Override
-                public void command(int db, Slice[] arguments, int count) {}
+                public void onCommand(int db, Slice[] arguments, int count) {}
 
                 @Override
                 public long loadSnapshot(Path path, long address, long size) {

@@ -143,12 +143,12 @@ class ShardRoleTest {
         }
 
         @Override
-        public boolean isCaughtUp() {
+        public boolean hasCompleteCopy() {
             return true;
         }
 
         @Override
-        public void setCaughtUp(boolean is) {}
+        public void setHasCompleteCopy(boolean is) {}
 
         @Override
         public void holdCommands() {}
@@ -162,7 +162,7 @@ class ShardRoleTest {
         public void onEpochPromised() {}
 
         @Override
-        public void awaitWrites() {}
+        public void awaitWritesInProgress() {}
 
         @Override
         public void onMasterPeriodEnded(long masterPeriod, String reason) {}

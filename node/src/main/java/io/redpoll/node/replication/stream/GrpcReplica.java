@@ -351,7 +351,7 @@ public final class GrpcReplica implements Replica, Feed.Transport {
         }
 
         @Override
-        public @Nullable ReplicationChain upstream() {
+        public @Nullable ReplicationChain replicationChain() {
             return upstreamChain.get();
         }
     }

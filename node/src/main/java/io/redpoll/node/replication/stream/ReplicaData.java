@@ -78,7 +78,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     @Override
-    public boolean allowsReplacement(Master master, String loss) throws IOException, InterruptedException {
+    public boolean allowsDataReplacement(Master master, String loss) throws IOException, InterruptedException {
         return dataLossPolicy.tryAllowDataReplacement(master, loss, () -> isCancelled);
     }
 
@@ -205,7 +205,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
     }
 
     @Override
-    public void awaitDisk() {
+    public void awaitAofCatchUp() {
         while (data.journal().file().isCongested() && !isCancelled && !isDiskFull()) {
             data.monotonicClock().parkNs(this, DISK_CONGESTION_POLL_NS);
         }
