@@ -26,7 +26,7 @@ final class NodeHealth {
 
     /// Reasons why the process does not work and should be restarted; empty if it works.
     List<String> reasonsNotAlive() {
-        return loopWatch.isResponsive() ? List.of() : List.of("an event loop has been blocked for 30 s");
+        return loopWatch.checkResponsiveAndProbe() ? List.of() : List.of("an event loop has been blocked for 30 s");
     }
 
     /// Reasons not to send clients here; empty if there are none.

@@ -30,7 +30,7 @@ final class MonitoringPort implements AutoCloseable {
         httpPort.addHealthCheck(
                 "/health/live",
                 "alive",
-                () -> eventLoopWatchdog.isResponsive()
+                () -> eventLoopWatchdog.checkResponsiveAndProbe()
                         ? List.of()
                         : List.of("an event loop has been blocked for 30 s"));
         httpPort.addHealthCheck("/health/ready", "ready", this::readinessProblems);

@@ -283,7 +283,7 @@ public final class Sentinel implements AutoCloseable {
                     + " has no effect: systemd has not started this process");
         }
         var loops = new LoopWatch(MonotonicClock.SYSTEM);
-        systemd.startReporting(() -> "", loops::isResponsive);
+        systemd.startReporting(() -> "", loops::checkResponsiveAndProbe);
         systemd.reportReady("Starting");
         if (Daemon.isBackgroundProcess()) {
             Daemon.reportReady();

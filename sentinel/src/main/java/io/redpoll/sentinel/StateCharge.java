@@ -18,7 +18,7 @@ final class StateCharge implements StateListener, AutoCloseable {
     public synchronized void onApplied(ControlState before, ControlState after, ControlEntry entry) {
         if (!isClosed) {
             long bytes = StateLimits.estimateHeapBytes(after.snapshot()) - heapAccount.bytesMax() / 4;
-            heapAccount.charge(Math.clamp(bytes, 0, heapAccount.bytesMax() / 2) - heapAccount.usedBytes());
+            heapAccount.forceCharge(Math.clamp(bytes, 0, heapAccount.bytesMax() / 2) - heapAccount.usedBytes());
         }
     }
 

@@ -10,8 +10,8 @@ public final class ArgumentMemory {
     private static final int COPIES_PER_WRITE = 3;
 
     /// A key is copied without a reservation when it expires, is evicted or loses an element.
-    private static final long KEY_BYTES_MAX =
-            Math.min(128 << 20, MemoryCeiling.LIMIT_BYTES > 0 ? MemoryCeiling.LIMIT_BYTES / 256 : Long.MAX_VALUE);
+    private static final long KEY_BYTES_MAX = Math.min(
+            128 << 20, MemoryCeiling.MEMORY_LIMIT_BYTES > 0 ? MemoryCeiling.MEMORY_LIMIT_BYTES / 256 : Long.MAX_VALUE);
 
     private ArgumentMemory() {}
 

@@ -30,7 +30,7 @@ public final class BackgroundWork {
             throw CommandException.error("too many administrative commands are in progress, try again later");
         }
         var work = new BackgroundWork(TASK_BYTES + dataBytes);
-        HEAP_ACCOUNT.charge(work.chargedBytes);
+        HEAP_ACCOUNT.forceCharge(work.chargedBytes);
         return work;
     }
 

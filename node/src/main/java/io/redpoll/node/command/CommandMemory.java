@@ -114,7 +114,7 @@ public final class CommandMemory {
     /// For a write that cannot be refused: waits for memory that will soon be free, if this much does not fit.
     public void awaitRoom(long bytes) {
         LargeResults.PROCESS_WIDE.awaitRoom(bytes);
-        forcedReservation.growTo(bytes);
+        forcedReservation.growToAndAwaitRoom(bytes);
         owner.dataAccess().awaitFreeMemory(bytes);
     }
 
@@ -173,7 +173,7 @@ public final class CommandMemory {
 
     /// Keeps other commands from finding the same room for a large allocation, until the next one.
     private void reserveNextAllocation(long bytes) {
-        if (!nextAllocationReservation.tryReserveNextStep(bytes)) {
+        if (!nextAllocationReservation.releaseAndTryReserve(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }

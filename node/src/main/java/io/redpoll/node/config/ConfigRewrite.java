@@ -169,7 +169,7 @@ public final class ConfigRewrite {
                 channel.force(true);
             }
             Files.move(temporaryFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-            DurableFile.forceDirectoryOf(file);
+            DurableFile.fsyncDirectoryOf(file);
         } finally {
             Files.deleteIfExists(temporaryFile);
         }

@@ -69,7 +69,7 @@ public final class ConfigWords {
                 case 7 -> quoted.append("\\a");
                 case '\b' -> quoted.append("\\b");
                 default -> {
-                    if (c < ' ' || c == 0x7f || LosslessUtf8.isRawByte(word, i)) {
+                    if (c < ' ' || c == 0x7f || LosslessUtf8.isEscapedByte(word, i)) {
                         quoted.append("\\x").append(HexFormat.of().toHexDigits((byte) c));
                     } else {
                         quoted.append(c);

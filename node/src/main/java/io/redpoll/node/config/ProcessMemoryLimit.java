@@ -37,7 +37,7 @@ public record ProcessMemoryLimit(long bytes) {
 
     /// The limit that bin/launch found.
     public static ProcessMemoryLimit ofProcess() {
-        return new ProcessMemoryLimit(MemoryCeiling.LIMIT_BYTES);
+        return new ProcessMemoryLimit(MemoryCeiling.MEMORY_LIMIT_BYTES);
     }
 
     /// Like [#ofProcess()]; without a limit, all memory of the machine.

@@ -60,7 +60,7 @@ public record ServerConfig(
     static final Setting<List<String>> BIND = ALL.wordList("bind", ALL_ADDRESSES.toArray(new String[0]));
     static final Setting<Boolean> PROTECTED_MODE = ALL.yesNo("protected-mode", true);
     static final Setting<Integer> IO_THREADS = ALL.number(
-                    "io-threads", Math.clamp(Cores.USABLE_COUNT - 1, 1, 128), 1, 128)
+                    "io-threads", Math.clamp(Cores.USABLE_CORE_COUNT - 1, 1, 128), 1, 128)
             .immutable();
     static final Setting<Integer> BUSY_POLL = ALL.number("busy-poll-microseconds", 20, 0, 1000);
     static final Setting<Integer> TCP_BACKLOG =

@@ -108,7 +108,7 @@ final class CommandJournaller {
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             copy.setGrowthCheck(bytes -> {
                 if (transactionBuffer.size() + bytes > transactionBytesMax
-                        || !room.tryReserveNextStep(COPIES_PER_RECORD * bytes)) {
+                        || !room.releaseAndTryReserve(COPIES_PER_RECORD * bytes)) {
                     throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
             });

@@ -104,7 +104,7 @@ final class TransactionDispatcher {
             int length = (int) (requests.endAddress(request) - start);
             try (queueReservation) {
                 if (session.caller() == Caller.CLIENT
-                        && !queueReservation.tryReserveNextStep(transaction.queueGrowthBytesFor(length))) {
+                        && !queueReservation.releaseAndTryReserve(transaction.queueGrowthBytesFor(length))) {
                     throw CommandException.NEEDS_TOO_MUCH_MEMORY;
                 }
                 transaction.queueRequest(ByteBufAllocator.DEFAULT, start, length, commandCall.count());

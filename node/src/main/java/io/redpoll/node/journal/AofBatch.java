@@ -120,7 +120,7 @@ final class AofBatch {
             return;
         }
         put(RecordText.SELECT_PREFIX);
-        Memory.putByte(bufferAddress + writeOffset++, (byte) ('0' + Numbers.lengthOf(wanted)));
+        Memory.putByte(bufferAddress + writeOffset++, (byte) ('0' + Numbers.decimalLength(wanted)));
         put(LINE_END);
         writeOffset += Numbers.write(bufferAddress + writeOffset, wanted);
         put(LINE_END);

@@ -50,7 +50,7 @@ public final class RecordText {
     private void writeSelectIfNeeded(int wanted, Sink to) {
         if (selectedDb != wanted) {
             selectedDb = wanted;
-            to.put(toLatin1("*2\r\n$6\r\nSELECT\r\n$%d\r\n%d\r\n".formatted(Numbers.lengthOf(wanted), wanted)));
+            to.put(toLatin1("*2\r\n$6\r\nSELECT\r\n$%d\r\n%d\r\n".formatted(Numbers.decimalLength(wanted), wanted)));
         }
     }
 

@@ -149,7 +149,7 @@ final class BlockList {
     }
 
     private void releaseSpan(long span) {
-        assert Memory.reportFreed(span, TRAILER_BYTES);
+        assert Memory.reportFreedToChecker(span, TRAILER_BYTES);
         spans.free(span + TRAILER_BYTES - spanBytes, spanBytes);
     }
 
@@ -220,7 +220,7 @@ final class BlockList {
 
     private void initializeSpan(long span) {
         long trailer = span + spanBytes - TRAILER_BYTES;
-        assert Memory.reportAllocated(trailer, TRAILER_BYTES);
+        assert Memory.reportAllocatedToChecker(trailer, TRAILER_BYTES);
         Memory.fill(trailer, TRAILER_BYTES, (byte) 0);
         linkSpan(trailer);
     }

@@ -37,7 +37,7 @@ public final class SlabCache {
         long address = sizeClass >= SizeClass.SMALL_CLASS_COUNT
                 ? slab.largePieces().allocate(sizeClass)
                 : allocateBlock(sizeClass);
-        assert Memory.reportAllocated(address, SizeClass.blockBytes(sizeClass));
+        assert Memory.reportAllocatedToChecker(address, SizeClass.blockBytes(sizeClass));
         return address;
     }
 
@@ -56,7 +56,7 @@ public final class SlabCache {
     /// @param bytes the size that was requested, or any size that rounds to the same block size
     public void free(long address, long bytes) {
         int sizeClass = SizeClass.forBytes(bytes);
-        assert Memory.reportFreed(address, SizeClass.blockBytes(sizeClass));
+        assert Memory.reportFreedToChecker(address, SizeClass.blockBytes(sizeClass));
         if (sizeClass >= SizeClass.SMALL_CLASS_COUNT) {
             slab.largePieces().free(address, sizeClass);
             return;

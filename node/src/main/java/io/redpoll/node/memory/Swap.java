@@ -41,7 +41,7 @@ public final class Swap {
     private static final int FILES_MAX = 32_000;
 
     /// The kernel cannot free its objects for a file, nor the page tables, and they count towards the limit.
-    private static final long KERNEL_OVERHEAD_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 32;
+    private static final long KERNEL_OVERHEAD_BYTES_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES / 32;
 
     private static final long KERNEL_OVERHEAD_BYTES_PER_FILE = 2 << 10;
     private static final long BYTES_TO_PAGE_TABLE_RATIO = AddressSpace.PAGE_BYTES / Long.BYTES;
@@ -80,8 +80,8 @@ public final class Swap {
 
     /// Without this call, or without a memory limit, nothing is swapped.
     public void enable(Settings next) {
-        settings = MemoryCeiling.LIMIT_BYTES > 0 ? next : null;
-        SwappedBuffer.enable(this::tryMapBuffer);
+        settings = MemoryCeiling.MEMORY_LIMIT_BYTES > 0 ? next : null;
+        SwappedBuffer.setSwapFileMapper(this::tryMapBuffer);
     }
 
     /// A load begins to swap earlier, which leaves room for the clients that come afterwards.
@@ -191,7 +191,7 @@ public final class Swap {
                     Level.WARNING,
                     "The data does not fit into the memory limit of {0} MiB. The rest is kept in temporary files,"
                             + " which is slow: delete keys, or raise the limit",
-                    Long.toString(MemoryCeiling.LIMIT_BYTES >> 20));
+                    Long.toString(MemoryCeiling.MEMORY_LIMIT_BYTES >> 20));
         }
     }
 

@@ -33,7 +33,7 @@ public final class RecentEntries<E> {
     /// too much memory.
     public void add(E entry, long entriesMax) {
         entries.addFirst(entry);
-        heapAccount.charge(bytesOf(entry));
+        heapAccount.forceCharge(bytesOf(entry));
         trim(entriesMax);
     }
 

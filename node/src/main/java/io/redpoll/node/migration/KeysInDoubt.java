@@ -72,7 +72,7 @@ final class KeysInDoubt implements AutoCloseable {
                 + keys.stream()
                         .mapToLong(key -> KEY_OVERHEAD_BYTES + 2L * key.length)
                         .sum();
-        heapAccount.charge(bytes); // above the limit, the next MIGRATE is refused
+        heapAccount.forceCharge(bytes); // above the limit, the next MIGRATE is refused
         Thread.ofVirtual().name("keys in doubt").start(() -> {
             try (connection) {
                 if (move != null) {

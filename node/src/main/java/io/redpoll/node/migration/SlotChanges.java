@@ -112,7 +112,7 @@ final class SlotChanges implements AutoCloseable {
     }
 
     private void addStaleKey(byte[] key) {
-        heapAccount.charge(staleKeys.add(key) ? KEY_OVERHEAD_BYTES + key.length : 0);
+        heapAccount.forceCharge(staleKeys.add(key) ? KEY_OVERHEAD_BYTES + key.length : 0);
     }
 
     /// The keys that must be copied again, ordered by slot. Valid after [#readChanges] has returned false.

@@ -152,7 +152,7 @@ public final class DataReloader {
     ///
     /// @return false in these cases, or if there is no complete file
     boolean reloadWithSlotsLocked() throws IOException {
-        if (MemoryCeiling.LIMIT_BYTES > 0 || servingState.hasRestriction(ServingState.REPLICA)) {
+        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 || servingState.hasRestriction(ServingState.REPLICA)) {
             return false;
         }
         return appendOnlyFile.withSettingsDeferred(currentWriter -> {
@@ -246,7 +246,7 @@ public final class DataReloader {
     /// Whether the append-only file can be replayed beside the current data. Its history may have been much larger
     /// than this data, so a process that the kernel would kill for that never tries.
     private boolean hasMemoryForReplay() {
-        return MemoryCeiling.LIMIT_BYTES == 0 && hasMemoryFor(keyspace.usedMemory());
+        return MemoryCeiling.MEMORY_LIMIT_BYTES == 0 && hasMemoryFor(keyspace.usedMemory());
     }
 
     /// Whether this much new data can be loaded beside the current data, within `maxmemory` and the memory

@@ -67,7 +67,7 @@ public final class DumpCommands implements Family {
     }
 
     private static void reserveOrThrow(MemoryReservation reservation, long bytes) {
-        if (!reservation.tryReserveNextStep(bytes)) {
+        if (!reservation.releaseAndTryReserve(bytes)) {
             throw CommandException.NEEDS_TOO_MUCH_MEMORY;
         }
     }

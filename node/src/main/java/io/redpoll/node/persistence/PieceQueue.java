@@ -165,7 +165,7 @@ final class PieceQueue implements AutoCloseable {
     /// Reserves the memory for an unusually large piece until it is [added][#add(ByteBuf)]; fails if there is none.
     void reserveMemoryFor(long pieceBytes) {
         boolean isLarge = pieceBytes - MEMORY_BYTES_MIN > stringSplitThresholdBytes();
-        for (int waitedMs = 0; isLarge && !memoryReservation.tryReserveNextStep(pieceBytes); waitedMs++) {
+        for (int waitedMs = 0; isLarge && !memoryReservation.releaseAndTryReserve(pieceBytes); waitedMs++) {
             if (waitedMs == RESERVATION_WAIT_MS_MAX || !ceiling.hasRoom(pieceBytes)) {
                 throw failureException("no memory for a command of %d bytes".formatted(pieceBytes));
             }

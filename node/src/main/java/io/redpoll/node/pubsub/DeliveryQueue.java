@@ -80,7 +80,7 @@ final class DeliveryQueue {
             Thread.currentThread().interrupt();
             return false;
         }
-        heapAccount.charge(bytes);
+        heapAccount.forceCharge(bytes);
         return true;
     }
 

@@ -37,7 +37,7 @@ final class RdbLoaders implements AutoCloseable {
     /// @param address where the file's bytes are
     /// @param dropsExpired whether expired keys are left out
     RdbLoaders(long address, Keyspace keyspace, long nowMs, boolean dropsExpired) {
-        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_THREAD, 1, Cores.USABLE_COUNT);
+        int cores = Math.clamp(HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_THREAD, 1, Cores.USABLE_CORE_COUNT);
         for (int i = 0; i < 2 * cores; i++) {
             allLoaders.add(new RdbPartLoader(address, keyspace, nowMs, dropsExpired));
         }
@@ -50,7 +50,9 @@ final class RdbLoaders implements AutoCloseable {
     /// Only one larger entry may be loaded at a time, because each thread checks the memory limit for itself.
     /// Each needs two copies, and a load leaves a sixteenth of the limit free.
     long parallelEntryBytesMax() {
-        return MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 32 / allLoaders.size();
+        return MemoryCeiling.MEMORY_LIMIT_BYTES == 0
+                ? Long.MAX_VALUE
+                : MemoryCeiling.MEMORY_LIMIT_BYTES / 32 / allLoaders.size();
     }
 
     /// From now on, expired keys are loaded, too.

@@ -24,7 +24,7 @@ public final class RdbString implements AutoCloseable {
 
     /// Converts a number to text.
     Slice formatNumber(long number) {
-        long text = reserve(Numbers.LONG_LENGTH_MAX).address();
+        long text = reserve(Numbers.LONG_TEXT_BYTES_MAX).address();
         return view.point(text, Numbers.write(text, number));
     }
 
@@ -34,7 +34,7 @@ public final class RdbString implements AutoCloseable {
         if (memory == null || memory.capacity() < length) {
             close(); // first, so that the old and the new memory are never in use together
             memory = GrowingBuffers.allocate(
-                    UnpooledByteBufAllocator.DEFAULT, Math.max(length, Numbers.LONG_LENGTH_MAX));
+                    UnpooledByteBufAllocator.DEFAULT, Math.max(length, Numbers.LONG_TEXT_BYTES_MAX));
             decodeBuffer = memory;
         }
         return view.point(memory.memoryAddress(), length);

@@ -485,7 +485,7 @@ public final class RdbWriter implements AutoCloseable {
         growthCheck.accept(Math.max(more, size));
         var held = buffer == null
                 ? GrowingBuffers.allocate(UnpooledByteBufAllocator.DEFAULT, (int) Math.max(initialBytes, more))
-                : GrowingBuffers.makeRoom(buffer.writerIndex(size), more);
+                : GrowingBuffers.ensureWritable(buffer.writerIndex(size), more);
         buffer = held;
         startAddress = held.memoryAddress();
         nextAddress = startAddress + size;

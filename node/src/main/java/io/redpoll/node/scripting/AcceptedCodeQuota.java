@@ -60,8 +60,8 @@ final class AcceptedCodeQuota implements MemoryQuota {
     @Override
     public boolean tryResize(long bytes, long newBytes, long slotBytes) {
         long growth = bytes - heapAccount.usedBytes();
-        heapAccount.charge(growth); // first, so that the commands of clients leave room
-        long formerGrantBytes = heapGrant.bytes();
+        heapAccount.forceCharge(growth); // first, so that the commands of clients leave room
+        long formerGrantBytes = heapGrant.grantedBytes();
         heapGrant.resize(slotBytes);
         for (int retries = 0; retries < RETRIES_MAX; retries++) {
             boolean isOnlyUser = HeapBudget.COMMANDS.usedBytes() <= bytes;

@@ -30,7 +30,7 @@ final class CommandArguments {
             if (bytes > Slice.VALUE_BYTES_MAX) {
                 throw CommandException.ARGUMENT_TOO_LONG;
             }
-            if (!reservation.tryReserveNextStep(bytes)) {
+            if (!reservation.releaseAndTryReserve(bytes)) {
                 throw CommandException.NEEDS_TOO_MUCH_MEMORY;
             }
         });

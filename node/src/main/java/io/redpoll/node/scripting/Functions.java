@@ -165,7 +165,7 @@ public final class Functions {
 
     private synchronized void updateHeapAccount() {
         int count = currentLibraries.libraries.size();
-        heapAccount.charge(totalHeapBytes + count * unmeasuredBytesMax(count) - heapAccount.usedBytes());
+        heapAccount.forceCharge(totalHeapBytes + count * unmeasuredBytesMax(count) - heapAccount.usedBytes());
     }
 
     /// Adds a library.

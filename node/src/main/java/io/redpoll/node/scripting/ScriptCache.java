@@ -102,7 +102,7 @@ public final class ScriptCache {
         }
         var existing = scripts.putIfAbsent(script.sha1, script);
         if (existing == null) {
-            heapAccount.charge(script.heapBytes);
+            heapAccount.forceCharge(script.heapBytes);
         }
         var kept = existing == null ? script : existing;
         if (isPermanent) {

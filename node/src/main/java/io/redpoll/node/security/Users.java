@@ -224,7 +224,8 @@ public final class Users {
 
     /// Charges even beyond the limit, because users from a file or from the cluster are never refused.
     private void updateHeapAccount() {
-        heapAccount.charge(users.values().stream().mapToLong(AclUser::heapBytes).sum() - heapAccount.usedBytes());
+        heapAccount.forceCharge(
+                users.values().stream().mapToLong(AclUser::heapBytes).sum() - heapAccount.usedBytes());
     }
 
     /// Ends the charge for the users, because a sentinel can start again within its process.

@@ -75,7 +75,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
         } else if (queuedSocketsAccount.usedBytes() + QUEUED_SOCKET_HEAP_BYTES > queuedSocketsAccount.bytesMax()) {
             refuse(socket);
         } else {
-            queuedSocketsAccount.charge(
+            queuedSocketsAccount.forceCharge(
                     QUEUED_SOCKET_HEAP_BYTES); // even if clients have used up the share, because it may be a peer
             SocketEviction.watch(socket);
             context.fireChannelRead(socket);
@@ -102,7 +102,7 @@ final class AcceptedSockets extends ChannelInboundHandlerAdapter {
 
     private void refuse(Channel socket) {
         countRefusal();
-        TcpSocketBudget.PROCESS.refuse(socket);
+        TcpSocketBudget.PROCESS.closeRefusedSocket(socket);
     }
 
     private void evictOldestSocket() {

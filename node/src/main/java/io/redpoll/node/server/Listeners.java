@@ -254,7 +254,7 @@ final class Listeners implements AutoCloseable {
     }
 
     private void acceptTcp(Channel channel) {
-        TcpSocketBudget.PROCESS.admit(channel);
+        TcpSocketBudget.PROCESS.trackUntilClosed(channel);
         onAccept.accept(channel);
     }
 
@@ -263,7 +263,7 @@ final class Listeners implements AutoCloseable {
             throw new IOException("unixsocket needs Linux");
         }
         Files.deleteIfExists(path);
-        Consumer<Channel> serve = MemoryCeiling.LIMIT_BYTES == 0 ? onAccept : this::acceptUnixIfWithinBudget;
+        Consumer<Channel> serve = MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? onAccept : this::acceptUnixIfWithinBudget;
         var bootstrap = newBootstrap(backlog, serve).channel(EpollServerDomainSocketChannel.class);
         var bound = path.toString().getBytes(StandardCharsets.UTF_8).length <= UNIX_PATH_BYTES_MAX
                 ? bind(bootstrap, new DomainSocketAddress(path.toString()), "Unix socket " + path)

@@ -25,7 +25,7 @@ final class RequestBuffer {
             isLoopReadBuffer = true;
             return;
         }
-        var grown = GrowingBuffers.makeRoom(buffer, received.readableBytes());
+        var grown = GrowingBuffers.ensureWritable(buffer, received.readableBytes());
         buffer = grown;
         grown.writeBytes(received);
         received.release();

@@ -114,7 +114,7 @@ final class TlsHandshakes {
     }
 
     void startHandshake(Channel channel) {
-        var sslHandler = tlsContext.newHandler(channel.alloc());
+        var sslHandler = tlsContext.newServerSslHandler(channel.alloc());
         boolean isNative = usesNativeEngine(sslHandler);
         int newBytes = handshakeHeapBytes(isNative, 0);
         for (var displaced = evictPendingHandshakeIfFull(newBytes);
@@ -228,7 +228,7 @@ final class TlsHandshakes {
 
     private synchronized void addPendingHandshake(Channel channel, int heapBytes) {
         heapBytesByPendingChannel.put(channel, heapBytes);
-        heapAccount.charge(heapBytes);
+        heapAccount.forceCharge(heapBytes);
     }
 
     /// Charges a handshake that is not complete after a read; returns false if there is no memory for it.
@@ -341,7 +341,8 @@ final class TlsHandshakes {
 
         /// The user that the client's certificate names, otherwise the default one.
         private User certificateUserOrDefault(SslHandler sslHandler) {
-            var name = TlsHandshakes.this.tlsContext.userOf(sslHandler.engine().getSession());
+            var name = TlsHandshakes.this.tlsContext.certifiedUserNameOf(
+                    sslHandler.engine().getSession());
             var user = name == null ? null : limits.findCertificateUser(name);
             return user == null ? limits.defaultUser() : user;
         }

@@ -30,9 +30,9 @@ public final class TlsSection implements InfoSection {
         long nowMs = clock.nowMs();
         var all = tls.certificatesOrNull();
         writeCertificateFields(
-                "server", all == null ? null : all.server().chain().getFirst(), nowMs, to);
+                "server", all == null ? null : all.serverIdentity().chain().getFirst(), nowMs, to);
         writeCertificateFields(
-                "client", all == null ? null : all.client().chain().getFirst(), nowMs, to);
+                "client", all == null ? null : all.clientIdentity().chain().getFirst(), nowMs, to);
         writeCertificateFields("ca", all == null ? null : firstToExpire(all.authorities()), nowMs, to);
     }
 

@@ -38,7 +38,7 @@ final class UnixSocketBudget {
 
     /// Closed connections outlast their server, which a sentinel replaces when it leaves a cluster.
     static final UnixSocketBudget PROCESS_WIDE = new UnixSocketBudget(
-            MemoryCeiling.LIMIT_BYTES / MEMORY_SHARE_DIVISOR,
+            MemoryCeiling.MEMORY_LIMIT_BYTES / MEMORY_SHARE_DIVISOR,
             AcceptedSockets.descriptorLimit(FileDescriptors.OPEN_FILES_MAX));
 
     private final long bytesMax;

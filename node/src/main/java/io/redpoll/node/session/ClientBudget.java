@@ -188,7 +188,7 @@ public final class ClientBudget {
                 throw CommandException.CLIENT_HOLDS_TOO_MUCH_MEMORY;
             }
         }
-        heapAccount.charge(bytes);
+        heapAccount.forceCharge(bytes);
         return session.chargedHeapBytes() + bytes;
     }
 
@@ -211,7 +211,7 @@ public final class ClientBudget {
     ///
     /// @param bytes negative for freed memory
     public void chargeHeapOrEvict(long bytes) {
-        heapAccount.charge(bytes);
+        heapAccount.forceCharge(bytes);
         if (bytes <= 0) {
             return;
         }

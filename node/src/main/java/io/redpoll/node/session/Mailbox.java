@@ -193,7 +193,7 @@ public final class Mailbox {
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
             if (budget != null
                     && ((isLong && !budget.tryMakeRoomForReply(session, bytes))
-                            || !room.tryReserveNextStep(message.bytes()))) {
+                            || !room.releaseAndTryReserve(message.bytes()))) {
                 return null;
             }
             var out = isLong ? GrowingBuffers.resize(chunk, bytes) : chunk.ensureWritable(message.bytes());

@@ -106,7 +106,7 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     }
 
     private void enforceReplyLimit(long bytes) {
-        if (bytes > BufferTooLongException.BYTES_MAX && !isCommandAbortable) {
+        if (bytes > BufferTooLongException.BUFFER_BYTES_MAX && !isCommandAbortable) {
             dropOutputAndDisconnect();
         }
         if (!isDroppingReply && !allowReplySizeOrClose(bytes)) {
@@ -135,7 +135,7 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
     }
 
     private boolean allowReplySizeOrClose(long bytes) {
-        if (bytes > BufferTooLongException.BYTES_MAX) {
+        if (bytes > BufferTooLongException.BUFFER_BYTES_MAX) {
             return true; // the writer refuses it
         }
         var recipient = session.delegation().originSession();
@@ -150,6 +150,6 @@ public final class ReplyLimit implements RespWriter.GrowthCheck {
 
     private boolean tryReserve(long bytes) {
         return replyStartOffset == NO_COMMAND
-                || reservation.tryReserveNextStep(bytes - reply.size() - ClientBudget.EMERGENCY_EXCESS_BYTES);
+                || reservation.releaseAndTryReserve(bytes - reply.size() - ClientBudget.EMERGENCY_EXCESS_BYTES);
     }
 }

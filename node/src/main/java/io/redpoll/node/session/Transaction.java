@@ -128,7 +128,7 @@ public final class Transaction {
         if (target == null) {
             target = GrowingBuffers.allocate(allocator, Math.max(256, length));
         }
-        target = GrowingBuffers.makeRoom(target, length);
+        target = GrowingBuffers.ensureWritable(target, length);
         queue = target;
         int end = target.writerIndex();
         Memory.copy(address, target.memoryAddress() + end, length);

@@ -102,14 +102,14 @@ public final class LoadLimit {
     ///
     /// @throws ReplicaFullException if this many more bytes do not fit soon
     public static void requireRoomForMasterData(long bytes) {
-        if (MemoryCeiling.LIMIT_BYTES > 0 && !awaitRoomForMasterData(bytes, REPLICA_EXCESS_BYTES_MAX)) {
+        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 && !awaitRoomForMasterData(bytes, REPLICA_EXCESS_BYTES_MAX)) {
             throw new ReplicaFullException();
         }
     }
 
     private static boolean awaitRoomForMasterData(long bytes, long excessBytes) {
         for (int waitedMs = 0; !MemoryCeiling.PROCESS.hasRoom(bytes - excessBytes); waitedMs++) {
-            if (waitedMs == REPLICA_ROOM_TIMEOUT_MS || bytes > MemoryCeiling.LIMIT_BYTES) {
+            if (waitedMs == REPLICA_ROOM_TIMEOUT_MS || bytes > MemoryCeiling.MEMORY_LIMIT_BYTES) {
                 return false;
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(1));
@@ -121,7 +121,8 @@ public final class LoadLimit {
     boolean tryMakeRoomForMasterData(long bytes) {
         if (isReplicating
                 && (isExceeded
-                        || (MemoryCeiling.LIMIT_BYTES > 0 && !awaitRoomForMasterData(bytes, allowedExcessBytes())))) {
+                        || (MemoryCeiling.MEMORY_LIMIT_BYTES > 0
+                                && !awaitRoomForMasterData(bytes, allowedExcessBytes())))) {
             isExceeded = true;
             return false;
         }
@@ -165,12 +166,12 @@ public final class LoadLimit {
         if (!tryMakeRoomForMasterData(bytes)) {
             throw new ReplicaFullException();
         }
-        if (!isLoading || MemoryCeiling.LIMIT_BYTES == 0 || isAlwaysAccepted(bytes)) {
+        if (!isLoading || MemoryCeiling.MEMORY_LIMIT_BYTES == 0 || isAlwaysAccepted(bytes)) {
             return;
         }
         var ceiling = MemoryCeiling.PROCESS;
         long roomBytes =
-                ceiling.roomBytes() + MemoryCeiling.LIMIT_BYTES - ceiling.bytes() - Swap.PROCESS.overheadBytes();
+                ceiling.roomBytes() + MemoryCeiling.MEMORY_LIMIT_BYTES - ceiling.bytes() - Swap.PROCESS.overheadBytes();
         boolean fits = roomBytes >= 0 && (bytes <= roomBytes || bytes <= roomBytes + slab.wastedBytes());
         if (!fits && !Swap.PROCESS.hasRoomForLoad(bytes)) {
             throw loadFailure();

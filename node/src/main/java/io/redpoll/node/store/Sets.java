@@ -194,7 +194,7 @@ public final class Sets {
         var limits = access.encodingLimits();
         return count() < limits.setEntriesMax()
                 && name.length() <= limits.setValueBytesMax()
-                && (kind != INTSET_KIND || limits.setValueBytesMax() >= Numbers.LONG_LENGTH_MAX)
+                && (kind != INTSET_KIND || limits.setValueBytesMax() >= Numbers.LONG_TEXT_BYTES_MAX)
                 && Listpack.canGrow(listpackBytesMax(), name.length(), 1);
     }
 

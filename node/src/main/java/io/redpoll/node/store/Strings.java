@@ -107,7 +107,7 @@ public final class Strings {
         if (((number ^ sum) & (delta ^ sum)) < 0) {
             throw OverflowException.INSTANCE;
         }
-        int length = Numbers.lengthOf(sum);
+        int length = Numbers.decimalLength(sum);
         record = record == 0 ? create(key, length) : table.resizeValue(record, length, false);
         KeyRecord.setKind(record, Type.STRING);
         Numbers.write(KeyRecord.valueAddress(record), sum);

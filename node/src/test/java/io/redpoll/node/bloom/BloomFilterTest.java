@@ -21,7 +21,7 @@ class BloomFilterTest {
     private static final int QUERIES = 200_000;
 
     private final SlabCache cache = SLAB.openCache();
-    private final long text = cache.allocate(Numbers.LONG_LENGTH_MAX);
+    private final long text = cache.allocate(Numbers.LONG_TEXT_BYTES_MAX);
     private final long first = Seed.get() >>> 2;
 
     /// @param expansion 0 for a filter that does not scale

@@ -202,7 +202,7 @@ class BusTest {
         var subscriber = listener(OTHER, "SUBSCRIBE news", "[$subscribe, $news, :1]");
         var publisher = peer(MASTER);
         var heap = HeapBudget.COMMANDS.openAccount();
-        heap.charge(heap.bytesMax());
+        heap.forceCharge(heap.bytesMax());
         try {
             Await.until("a message is dropped", () -> {
                 publisher.ask("PUBLISH news early");

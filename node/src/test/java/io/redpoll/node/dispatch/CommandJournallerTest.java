@@ -94,7 +94,7 @@ class CommandJournallerTest {
 
         assertThrows(
                 BufferTooLongException.class,
-                () -> journaller.recordCall(set("v"), 256, 1, 1, BufferTooLongException.BYTES_MAX));
+                () -> journaller.recordCall(set("v"), 256, 1, 1, BufferTooLongException.BUFFER_BYTES_MAX));
 
         assertEquals(end, journal.end());
         assertTrue(journaller.recordCall(set("v"), 0, 1, 0, 0) > end);

@@ -350,7 +350,7 @@ class MigrateCommandsTest {
         here.ask("SET key value");
         var command = "MIGRATE 127.0.0.1 " + other.port() + " key 0 10000 AUTH secret";
         var heap = HeapBudget.MIGRATIONS.openAccount();
-        heap.charge(heap.bytesMax());
+        heap.forceCharge(heap.bytesMax());
         try {
             assertEquals("-ERR too many keys are being migrated, try again later", here.ask(command));
         } finally {

@@ -156,7 +156,7 @@ class ExpandingDumpTest {
     @Test
     void streamEntryIsRefusedIfItsReplayWouldNotFitInTheHeap() {
         var others = HeapBudget.COMMANDS.openAccount();
-        others.charge(others.bytesMax() - ENTRIES);
+        others.forceCharge(others.bytesMax() - ENTRIES);
         try (var node = new ModelNode()) {
             var reply = node.ask("RESTORE", "k", "0", streamWithManyFields());
             assertTrue(reply.startsWith("-OOM"), reply);

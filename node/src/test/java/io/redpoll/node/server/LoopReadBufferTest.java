@@ -76,7 +76,7 @@ class LoopReadBufferTest {
         var allocator = new UnpooledByteBufAllocator(true);
         var lent = new ReusedBuffer(100, 1_000).lend(allocator).writeInt(7);
 
-        var grown = GrowingBuffers.makeRoom(lent, 500_000);
+        var grown = GrowingBuffers.ensureWritable(lent, 500_000);
 
         assertEquals(7, grown.readInt());
         grown.release();

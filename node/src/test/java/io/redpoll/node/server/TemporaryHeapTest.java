@@ -79,7 +79,7 @@ class TemporaryHeapTest {
             for (var command : STORING) {
                 storeLongestText(command, owner);
             }
-            budget.charge(budget.bytesMax());
+            budget.forceCharge(budget.bytesMax());
             var excesses = new ArrayList<String>();
             for (var command : commands) {
                 run(command, node.port()); // loads classes
@@ -108,7 +108,7 @@ class TemporaryHeapTest {
             assertEquals("+OK", writer.ask(write));
             assertTrue(tracker.read().startsWith("[$invalidate, [$akk"));
 
-            budget.charge(budget.bytesMax());
+            budget.forceCharge(budget.bytesMax());
             assertEquals("+OK", writer.ask(write));
 
             assertTrue(tracker.read().startsWith("[$invalidate, $nil]"));

@@ -184,7 +184,7 @@ class TlsHandshakesTest {
     @Test
     void connectionKeepsNoSessionCacheOfFormerSettings() throws Exception {
         configure();
-        var handler = context.newHandler(channels.getFirst().alloc());
+        var handler = context.newServerSslHandler(channels.getFirst().alloc());
         channels.getFirst().pipeline().addLast(handler);
         var sessions = (OpenSslSessionContext) handler.engine().getSession().getSessionContext();
         assertTrue(sessions.isSessionCacheEnabled());

@@ -290,7 +290,7 @@ class KeyspaceTest {
             }
             assertEquals(101, reclaimer.pendingValueCount());
             var heap = HeapBudget.COMMANDS.openAccount();
-            heap.charge(heap.bytesMax());
+            heap.forceCharge(heap.bytesMax());
             try {
                 store.set("key", "value");
                 store.keyspace.flush(0, () -> {});

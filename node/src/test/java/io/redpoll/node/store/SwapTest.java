@@ -164,7 +164,7 @@ class SwapTest {
     private static void appendRecord() throws IOException {
         var record = GrowingBuffers.allocate(ByteBufAllocator.DEFAULT, Long.BYTES);
         for (long at = 0; at < LIMIT_BYTES; at += Long.BYTES) {
-            record = GrowingBuffers.makeRoom(record, Long.BYTES).writeLongLE(at);
+            record = GrowingBuffers.ensureWritable(record, Long.BYTES).writeLongLE(at);
         }
         try (var journal = new Journal(JournalConfigs.in("none").build());
                 var reader = Objects.requireNonNull(journal.openReader(0))) {

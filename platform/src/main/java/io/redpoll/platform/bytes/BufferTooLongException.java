@@ -4,7 +4,7 @@ package io.redpoll.platform.bytes;
 /// can still be used.
 public final class BufferTooLongException extends RuntimeException {
     /// The largest buffer that every allocator can provide.
-    public static final int BYTES_MAX = Integer.MAX_VALUE - 64;
+    public static final int BUFFER_BYTES_MAX = Integer.MAX_VALUE - 64;
 
     private static final long serialVersionUID = 1;
 
@@ -12,9 +12,9 @@ public final class BufferTooLongException extends RuntimeException {
         super(bytes + " bytes are too long for a buffer", null, false, false);
     }
 
-    /// Throws this exception if `bytes` is greater than [#BYTES_MAX].
+    /// Throws this exception if `bytes` is greater than [#BUFFER_BYTES_MAX].
     public static void throwIfTooLong(long bytes) {
-        if (bytes > BYTES_MAX) {
+        if (bytes > BUFFER_BYTES_MAX) {
             throw new BufferTooLongException(bytes);
         }
     }

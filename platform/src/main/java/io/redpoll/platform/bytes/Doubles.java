@@ -28,7 +28,7 @@ public final class Doubles {
     private static final double FAST_WRITE_MAX = 1e17;
 
     /// Whole numbers up to this value are written as integers.
-    private static final double INTEGER_FORMAT_MAX = 1L << 62;
+    private static final double WRITTEN_AS_INTEGER_MAX = 1L << 62;
 
     private static final int DECIMAL_PLACES_MAX = 18;
     private static final int FAST_PARSE_DIGITS_MAX = 18;
@@ -44,22 +44,22 @@ public final class Doubles {
     }
 
     private static final int PARSED_BYTES_MAX = 512;
-    private static final Pattern DECIMAL = Pattern.compile("[+-]?(\\d+\\.?\\d*|\\.\\d+)([eE][+-]?\\d+)?");
-    private static final Pattern HEXADECIMAL =
+    private static final Pattern DECIMAL_PATTERN = Pattern.compile("[+-]?(\\d+\\.?\\d*|\\.\\d+)([eE][+-]?\\d+)?");
+    private static final Pattern HEXADECIMAL_PATTERN =
             Pattern.compile("([+-]?0[xX](?:[0-9a-fA-F]++\\.?[0-9a-fA-F]*|\\.[0-9a-fA-F]+))([pP][+-]?\\d+)?");
-    private static final Pattern INFINITY = Pattern.compile("([+-]?)(?i:inf|infinity)");
+    private static final Pattern INFINITY_PATTERN = Pattern.compile("([+-]?)(?i:inf|infinity)");
 
     private Doubles() {}
 
     /// Parses all bytes as a number; NaN if they are not a number. As for scores in Redis, numbers that are too
     /// large or too small for a double are not valid (object.c, getDoubleFromObject).
     public static double parse(long address, int length) {
-        double quick = parsePlainDecimal(address, length);
-        return Double.isNaN(quick) ? parseText(readText(address, length), false) : quick;
+        double fastPathValue = parsePlainDecimal(address, length);
+        return Double.isNaN(fastPathValue) ? parseText(readText(address, length), false) : fastPathValue;
     }
 
     /// Formats a number like `printf("%.*g", digits, value)`. It must not be NaN.
-    public static String formatWithDigits(double value, int digits) {
+    public static String formatWithDigits(double value, int significantDigits) {
         if (Double.isInfinite(value)) {
             return value < 0 ? "-inf" : "inf";
         }
@@ -67,10 +67,10 @@ public final class Doubles {
             return Double.doubleToRawLongBits(value) == 0 ? "0" : "-0";
         }
         var rounded = new BigDecimal(value)
-                .round(new MathContext(digits, RoundingMode.HALF_EVEN))
+                .round(new MathContext(significantDigits, RoundingMode.HALF_EVEN))
                 .stripTrailingZeros();
         int exponent = rounded.precision() - rounded.scale() - 1;
-        return exponent >= -4 && exponent < digits
+        return exponent >= -4 && exponent < significantDigits
                 ? rounded.toPlainString()
                 : "%se%+03d".formatted(rounded.movePointLeft(exponent).toPlainString(), exponent);
     }
@@ -78,21 +78,23 @@ public final class Doubles {
     /// Like [#parse(long, int)], but more tolerant, like Redis for the ends of ranges (t_zset.c, zslParseRange): blanks
     /// may precede the number, an empty text is 0, and a number that is too large becomes infinite.
     public static double parseLeniently(long address, int length) {
-        int blanks = 0;
-        while (blanks < length && isBlank(Memory.getByte(address + blanks))) {
-            blanks++;
+        int leadingBlankCount = 0;
+        while (leadingBlankCount < length && isBlank(Memory.getByte(address + leadingBlankCount))) {
+            leadingBlankCount++;
         }
         if (length == 0) {
             return 0;
         }
-        double quick = parsePlainDecimal(address + blanks, length - blanks);
-        return Double.isNaN(quick) ? parseText(readText(address + blanks, length - blanks), true) : quick;
+        double fastPathValue = parsePlainDecimal(address + leadingBlankCount, length - leadingBlankCount);
+        return Double.isNaN(fastPathValue)
+                ? parseText(readText(address + leadingBlankCount, length - leadingBlankCount), true)
+                : fastPathValue;
     }
 
     /// Parses a number such as `0x1.8p4`, whose exponent is optional; NaN for any other text.
     public static double parseHexadecimal(String text) {
-        var number = HEXADECIMAL.matcher(text);
-        return number.matches() ? Double.parseDouble(number.group(2) == null ? text + "p0" : text) : Double.NaN;
+        var matcher = HEXADECIMAL_PATTERN.matcher(text);
+        return matcher.matches() ? Double.parseDouble(matcher.group(2) == null ? text + "p0" : text) : Double.NaN;
     }
 
     private static boolean isBlank(int value) {
@@ -109,13 +111,13 @@ public final class Doubles {
     }
 
     private static double parseText(String text, boolean allowsOutOfRange) {
-        var infinity = INFINITY.matcher(text);
-        if (infinity.matches()) {
-            return infinity.group(1).equals("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
+        var infinityMatcher = INFINITY_PATTERN.matcher(text);
+        if (infinityMatcher.matches()) {
+            return infinityMatcher.group(1).equals("-") ? Double.NEGATIVE_INFINITY : Double.POSITIVE_INFINITY;
         }
-        double value = DECIMAL.matcher(text).matches() ? Double.parseDouble(text) : parseHexadecimal(text);
-        boolean fits = !Double.isInfinite(value) && (value != 0 || hasOnlyZeroDigits(text));
-        return fits || allowsOutOfRange ? value : Double.NaN;
+        double value = DECIMAL_PATTERN.matcher(text).matches() ? Double.parseDouble(text) : parseHexadecimal(text);
+        boolean isInRange = !Double.isInfinite(value) && (value != 0 || hasOnlyZeroDigits(text));
+        return isInRange || allowsOutOfRange ? value : Double.NaN;
     }
 
     /// Whether all digits before the exponent are 0.
@@ -134,44 +136,44 @@ public final class Doubles {
 
     /// Parses a number with up to 18 digits and no exponent; NaN for any other text, whether or not it is a number.
     private static double parsePlainDecimal(long address, int length) {
-        int at = 0;
-        boolean negative = false;
+        int offset = 0;
+        boolean isNegative = false;
         if (length > 0) {
             int sign = Memory.getByte(address);
-            negative = sign == '-';
-            at = negative || sign == '+' ? 1 : 0;
+            isNegative = sign == '-';
+            offset = isNegative || sign == '+' ? 1 : 0;
         }
-        long digits = 0;
-        int significant = 0;
-        int places = -1;
+        long unscaledValue = 0;
+        int significantDigitCount = 0;
+        int decimalPlaces = -1;
         boolean hasDigits = false;
-        for (; at < length; at++) {
-            int digit = Memory.getByte(address + at) - '0';
-            if (digit == '.' - '0' && places < 0) {
-                places = 0;
+        for (; offset < length; offset++) {
+            int digit = Memory.getByte(address + offset) - '0';
+            if (digit == '.' - '0' && decimalPlaces < 0) {
+                decimalPlaces = 0;
             } else if (digit >= 0 && digit <= 9) {
                 hasDigits = true;
-                digits = digits * 10 + digit;
-                significant += significant > 0 || digit > 0 ? 1 : 0;
-                places += places >= 0 ? 1 : 0;
-                if (significant > FAST_PARSE_DIGITS_MAX) {
+                unscaledValue = unscaledValue * 10 + digit;
+                significantDigitCount += significantDigitCount > 0 || digit > 0 ? 1 : 0;
+                decimalPlaces += decimalPlaces >= 0 ? 1 : 0;
+                if (significantDigitCount > FAST_PARSE_DIGITS_MAX) {
                     return Double.NaN;
                 }
             } else {
                 return Double.NaN;
             }
         }
-        if (!hasDigits || places > DECIMAL_PLACES_MAX) {
+        if (!hasDigits || decimalPlaces > DECIMAL_PLACES_MAX) {
             return Double.NaN;
         }
-        double value = places <= 0 ? digits : divideByPowerOfTen(digits, places);
-        return negative ? -value : value;
+        double value = decimalPlaces <= 0 ? unscaledValue : divideByPowerOfTen(unscaledValue, decimalPlaces);
+        return isNegative ? -value : value;
     }
 
     /// `digits / 10^places`, correctly rounded; NaN if this method cannot compute it.
-    private static double divideByPowerOfTen(long digits, int places) {
-        double candidate = (double) digits / POWERS_OF_TEN[places];
-        if (digits <= EXACT_INTEGER_MAX || candidate == 0) {
+    private static double divideByPowerOfTen(long unscaledValue, int decimalPlaces) {
+        double candidate = (double) unscaledValue / POWERS_OF_TEN[decimalPlaces];
+        if (unscaledValue <= EXACT_INTEGER_MAX || candidate == 0) {
             return candidate;
         }
         // The error of the candidate m / 2^k is at most two units. The exact error, multiplied by 2^k 10^places, is
@@ -179,39 +181,41 @@ public final class Doubles {
         long bits = Double.doubleToRawLongBits(candidate);
         long mantissa = (bits & MANTISSA_MASK) | (1L << MANTISSA_BITS);
         int shift = MANTISSA_BITS - Math.getExponent(candidate);
-        boolean isNearEdge = (bits & MANTISSA_MASK) < 4 || (bits & MANTISSA_MASK) > MANTISSA_MASK - 4;
-        if (shift <= 0 || isNearEdge) {
+        boolean isNearPowerOfTwo = (bits & MANTISSA_MASK) < 4 || (bits & MANTISSA_MASK) > MANTISSA_MASK - 4;
+        if (shift <= 0 || isNearPowerOfTwo) {
             return Double.NaN;
         }
-        long power = POWERS_OF_TEN[places];
-        long error = (shift < 64 ? digits << shift : 0) - mantissa * power;
-        while (2 * error > power || (2 * error == power && (bits & 1) != 0)) {
+        long powerOfTen = POWERS_OF_TEN[decimalPlaces];
+        long scaledError = (shift < 64 ? unscaledValue << shift : 0) - mantissa * powerOfTen;
+        while (2 * scaledError > powerOfTen || (2 * scaledError == powerOfTen && (bits & 1) != 0)) {
             bits++;
-            error -= power;
+            scaledError -= powerOfTen;
         }
-        while (2 * error < -power || (2 * error == -power && (bits & 1) != 0)) {
+        while (2 * scaledError < -powerOfTen || (2 * scaledError == -powerOfTen && (bits & 1) != 0)) {
             bits--;
-            error += power;
+            scaledError += powerOfTen;
         }
         return Double.longBitsToDouble(bits);
     }
 
     /// Writes the number and returns its length, at most [#WRITTEN_BYTES_MAX].
     public static int write(long address, double value) {
-        double size = Math.abs(value);
-        if (value == Math.rint(value) && size <= INTEGER_FORMAT_MAX && !isNegativeZero(value)) {
+        double magnitude = Math.abs(value);
+        if (value == Math.rint(value) && magnitude <= WRITTEN_AS_INTEGER_MAX && !isNegativeZero(value)) {
             return Numbers.write(address, (long) value);
         }
-        if (size == 0 || !(size < Double.POSITIVE_INFINITY)) {
-            var text = size == 0 ? "-0" : Double.isNaN(value) ? "nan" : value < 0 ? "-inf" : "inf";
+        if (magnitude == 0 || !(magnitude < Double.POSITIVE_INFINITY)) {
+            var text = magnitude == 0 ? "-0" : Double.isNaN(value) ? "nan" : value < 0 ? "-inf" : "inf";
             var bytes = text.getBytes(StandardCharsets.ISO_8859_1);
             Memory.copy(bytes, 0, address, bytes.length);
             return bytes.length;
         }
-        int sign = value < 0 ? 1 : 0;
+        int signLength = value < 0 ? 1 : 0;
         Memory.putByte(address, (byte) '-');
-        int length = size >= FAST_WRITE_MIN && size < FAST_WRITE_MAX ? tryWriteUpTo15Digits(address + sign, size) : 0;
-        return sign + (length > 0 ? length : writeWithBigDecimal(address + sign, size));
+        int length = magnitude >= FAST_WRITE_MIN && magnitude < FAST_WRITE_MAX
+                ? tryWriteUpTo15Digits(address + signLength, magnitude)
+                : 0;
+        return signLength + (length > 0 ? length : writeWithBigDecimal(address + signLength, magnitude));
     }
 
     private static boolean isNegativeZero(double value) {
@@ -229,14 +233,15 @@ public final class Doubles {
             digits = significantDigits(value, --exponent);
         }
         digits = (digits + 50) / 100;
-        int power = exponent - 14;
+        int lastDigitExponent = exponent - 14;
         while (digits % 10 == 0) {
             digits /= 10;
-            power++;
+            lastDigitExponent++;
         }
-        boolean isExact =
-                power <= 0 && -power <= DECIMAL_PLACES_MAX && (double) digits / POWERS_OF_TEN[-power] == value;
-        return isExact ? writeDecimal(address, digits, power) : 0;
+        boolean roundTrips = lastDigitExponent <= 0
+                && -lastDigitExponent <= DECIMAL_PLACES_MAX
+                && (double) digits / POWERS_OF_TEN[-lastDigitExponent] == value;
+        return roundTrips ? writeDecimal(address, digits, lastDigitExponent) : 0;
     }
 
     private static int writeWithBigDecimal(long address, double value) {
@@ -249,52 +254,52 @@ public final class Doubles {
         long bits = Double.doubleToRawLongBits(value);
         long mantissa = (bits & MANTISSA_MASK) | (1L << MANTISSA_BITS);
         int shift = MANTISSA_BITS - Math.getExponent(value);
-        int places = SIGNIFICANT_DIGITS - 1 - exponent;
-        if (places > DECIMAL_PLACES_MAX) {
-            mantissa *= POWERS_OF_TEN[places - DECIMAL_PLACES_MAX];
-            places = DECIMAL_PLACES_MAX;
+        int decimalPlaces = SIGNIFICANT_DIGITS - 1 - exponent;
+        if (decimalPlaces > DECIMAL_PLACES_MAX) {
+            mantissa *= POWERS_OF_TEN[decimalPlaces - DECIMAL_PLACES_MAX];
+            decimalPlaces = DECIMAL_PLACES_MAX;
         }
-        long high = Math.multiplyHigh(mantissa, POWERS_OF_TEN[places]);
-        long low = mantissa * POWERS_OF_TEN[places];
-        long whole;
-        int comparedToHalf;
+        long productHigh = Math.multiplyHigh(mantissa, POWERS_OF_TEN[decimalPlaces]);
+        long productLow = mantissa * POWERS_OF_TEN[decimalPlaces];
+        long integerPart;
+        int fractionComparedToHalf;
         if (shift < 64) {
-            whole = (high << (64 - shift)) | (low >>> shift);
-            comparedToHalf = Long.compareUnsigned(low << (64 - shift), Long.MIN_VALUE);
+            integerPart = (productHigh << (64 - shift)) | (productLow >>> shift);
+            fractionComparedToHalf = Long.compareUnsigned(productLow << (64 - shift), Long.MIN_VALUE);
         } else if (shift == 64) {
-            whole = high;
-            comparedToHalf = Long.compareUnsigned(low, Long.MIN_VALUE);
+            integerPart = productHigh;
+            fractionComparedToHalf = Long.compareUnsigned(productLow, Long.MIN_VALUE);
         } else {
-            whole = high >>> (shift - 64);
-            comparedToHalf = Long.compareUnsigned(high << (128 - shift), Long.MIN_VALUE);
-            comparedToHalf = comparedToHalf == 0 && low != 0 ? 1 : comparedToHalf;
+            integerPart = productHigh >>> (shift - 64);
+            fractionComparedToHalf = Long.compareUnsigned(productHigh << (128 - shift), Long.MIN_VALUE);
+            fractionComparedToHalf = fractionComparedToHalf == 0 && productLow != 0 ? 1 : fractionComparedToHalf;
         }
-        boolean up = comparedToHalf > 0 || (comparedToHalf == 0 && (whole & 1) != 0);
-        return up ? whole + 1 : whole;
+        boolean roundsUp = fractionComparedToHalf > 0 || (fractionComparedToHalf == 0 && (integerPart & 1) != 0);
+        return roundsUp ? integerPart + 1 : integerPart;
     }
 
     /// Writes `digits · 10^power` in the form that Redis chooses since 7.2 (fpconv_dtoa).
-    private static int writeDecimal(long address, long digits, int power) {
-        int count = Numbers.write(address, digits);
-        int exponent = power + count - 1;
-        if (power >= 0 && exponent < count + 7) {
-            writeZeros(address + count, power);
-            return count + power;
+    private static int writeDecimal(long address, long digits, int lastDigitExponent) {
+        int digitCount = Numbers.write(address, digits);
+        int exponent = lastDigitExponent + digitCount - 1;
+        if (lastDigitExponent >= 0 && exponent < digitCount + 7) {
+            writeZeros(address + digitCount, lastDigitExponent);
+            return digitCount + lastDigitExponent;
         }
-        if (power < 0 && (power > -7 || Math.abs(exponent) < 4)) {
+        if (lastDigitExponent < 0 && (lastDigitExponent > -7 || Math.abs(exponent) < 4)) {
             if (exponent >= 0) {
-                insertDecimalPoint(address, exponent + 1, count);
-                return count + 1;
+                insertDecimalPoint(address, exponent + 1, digitCount);
+                return digitCount + 1;
             }
-            int zeros = -exponent;
-            Memory.move(address, address + zeros + 1, count);
-            writeZeros(address, zeros + 1);
+            int leadingZeroCount = -exponent;
+            Memory.move(address, address + leadingZeroCount + 1, digitCount);
+            writeZeros(address, leadingZeroCount + 1);
             Memory.putByte(address + 1, (byte) '.');
-            return count + zeros + 1;
+            return digitCount + leadingZeroCount + 1;
         }
-        int length = count;
-        if (count > 1) {
-            insertDecimalPoint(address, 1, count);
+        int length = digitCount;
+        if (digitCount > 1) {
+            insertDecimalPoint(address, 1, digitCount);
             length++;
         }
         Memory.putByte(address + length, (byte) 'e');
@@ -302,13 +307,13 @@ public final class Doubles {
         return length + 2 + Numbers.write(address + length + 2, Math.abs(exponent));
     }
 
-    private static void insertDecimalPoint(long address, int at, int count) {
-        Memory.move(address + at, address + at + 1, count - at);
-        Memory.putByte(address + at, (byte) '.');
+    private static void insertDecimalPoint(long address, int pointOffset, int digitCount) {
+        Memory.move(address + pointOffset, address + pointOffset + 1, digitCount - pointOffset);
+        Memory.putByte(address + pointOffset, (byte) '.');
     }
 
-    private static void writeZeros(long address, int zeros) {
-        for (int i = 0; i < zeros; i++) {
+    private static void writeZeros(long address, int zeroCount) {
+        for (int i = 0; i < zeroCount; i++) {
             Memory.putByte(address + i, (byte) '0');
         }
     }

@@ -32,89 +32,98 @@ public final class Glob {
 
     /// Like [#matches(Slice, Slice, boolean)], for callers that compare many texts and limit the work for all of them.
     ///
-    /// @param repeatedMax how many bytes may be compared again; if more were needed, the pattern does not match
+    /// @param repeatedComparisonsMax how many bytes may be compared again; if more were needed, the pattern does
+    ///     not match
     /// @return how many bytes were compared, at least 1; negative if the pattern does not match
-    public static int matchAndCountBytes(Slice pattern, Slice text, boolean ignoresCase, int repeatedMax) {
+    public static int matchAndCountBytes(Slice pattern, Slice text, boolean ignoresCase, int repeatedComparisonsMax) {
         int patternIndex = 0;
         int textIndex = 0;
         int lastStarIndex = NO_INDEX;
-        int starMatchEnd = 0;
-        int repeated = 0;
-        while (textIndex < text.length() && repeated <= repeatedMax) {
+        int starMatchEndIndex = 0;
+        int repeatedComparisons = 0;
+        while (textIndex < text.length() && repeatedComparisons <= repeatedComparisonsMax) {
             if (patternIndex < pattern.length() && pattern.at(patternIndex) == '*') {
                 lastStarIndex = patternIndex++;
-                starMatchEnd = textIndex;
-                repeated++;
+                starMatchEndIndex = textIndex;
+                repeatedComparisons++;
                 continue;
             }
-            int next = NO_INDEX;
+            int nextPatternIndex = NO_INDEX;
             if (patternIndex < pattern.length()) {
-                next = matchElement(pattern, patternIndex, text.at(textIndex), ignoresCase);
-                repeated += (next < 0 ? ~next : next) - patternIndex - 1; // the other bytes of a class
+                nextPatternIndex = matchPatternElement(pattern, patternIndex, text.at(textIndex), ignoresCase);
+                repeatedComparisons += (nextPatternIndex < 0 ? ~nextPatternIndex : nextPatternIndex)
+                        - patternIndex
+                        - 1; // the other bytes of a class
             }
-            if (next >= 0) {
-                patternIndex = next;
+            if (nextPatternIndex >= 0) {
+                patternIndex = nextPatternIndex;
                 textIndex++;
             } else if (lastStarIndex != NO_INDEX) {
-                repeated += textIndex - starMatchEnd;
+                repeatedComparisons += textIndex - starMatchEndIndex;
                 patternIndex = lastStarIndex + 1;
-                textIndex = ++starMatchEnd;
+                textIndex = ++starMatchEndIndex;
             } else {
-                return -1 - textIndex - repeated;
+                return -1 - textIndex - repeatedComparisons;
             }
         }
-        while (patternIndex < pattern.length() && pattern.at(patternIndex) == '*' && repeated <= repeatedMax) {
+        while (patternIndex < pattern.length()
+                && pattern.at(patternIndex) == '*'
+                && repeatedComparisons <= repeatedComparisonsMax) {
             patternIndex++;
-            repeated++;
+            repeatedComparisons++;
         }
-        int compared = 1 + textIndex + repeated;
-        return textIndex == text.length() && patternIndex == pattern.length() ? compared : -compared;
+        int comparedBytes = 1 + textIndex + repeatedComparisons;
+        return textIndex == text.length() && patternIndex == pattern.length() ? comparedBytes : -comparedBytes;
     }
 
-    /// Matches the pattern element at index `at` against one byte. Returns the index `next` of the following element if
-    /// it matches, otherwise `~next`.
-    private static int matchElement(Slice pattern, int at, byte value, boolean ignoresCase) {
-        return switch (pattern.at(at)) {
-            case '?' -> at + 1;
-            case '[' -> matchCharacterClass(pattern, at + 1, value, ignoresCase);
+    /// Matches the pattern element at index `patternIndex` against one byte. Returns the index `next` of the
+    /// following element if it matches, otherwise `~next`.
+    private static int matchPatternElement(Slice pattern, int patternIndex, byte textByte, boolean ignoresCase) {
+        return switch (pattern.at(patternIndex)) {
+            case '?' -> patternIndex + 1;
+            case '[' -> matchCharacterClass(pattern, patternIndex + 1, textByte, ignoresCase);
             case '\\' -> {
-                int literal = at + 1 < pattern.length() ? at + 1 : at;
-                yield isSameByte(pattern.at(literal), value, ignoresCase) ? literal + 1 : ~(literal + 1);
+                int literalIndex = patternIndex + 1 < pattern.length() ? patternIndex + 1 : patternIndex;
+                yield isSameByte(pattern.at(literalIndex), textByte, ignoresCase)
+                        ? literalIndex + 1
+                        : ~(literalIndex + 1);
             }
-            default -> isSameByte(pattern.at(at), value, ignoresCase) ? at + 1 : ~(at + 1);
+            default ->
+                isSameByte(pattern.at(patternIndex), textByte, ignoresCase) ? patternIndex + 1 : ~(patternIndex + 1);
         };
     }
 
     /// As in Redis, a class without a closing bracket extends to the end of the pattern, and the ends of a range may be
     /// in any order (util.c, stringmatchlen).
-    private static int matchCharacterClass(Slice pattern, int begin, byte value, boolean ignoresCase) {
-        int at = begin;
-        boolean isNegated = at < pattern.length() && pattern.at(at) == '^';
+    private static int matchCharacterClass(Slice pattern, int classStartIndex, byte textByte, boolean ignoresCase) {
+        int patternIndex = classStartIndex;
+        boolean isNegated = patternIndex < pattern.length() && pattern.at(patternIndex) == '^';
         if (isNegated) {
-            at++;
+            patternIndex++;
         }
-        boolean found = false;
-        while (at < pattern.length() && pattern.at(at) != ']') {
-            if (at - begin > CHARACTER_CLASS_BYTES_MAX) {
+        boolean isInClass = false;
+        while (patternIndex < pattern.length() && pattern.at(patternIndex) != ']') {
+            if (patternIndex - classStartIndex > CHARACTER_CLASS_BYTES_MAX) {
                 return ~pattern.length();
             }
-            if (pattern.at(at) == '\\' && at + 1 < pattern.length()) {
-                at++;
-                found |= isSameByte(pattern.at(at), value, ignoresCase);
-                at++;
-            } else if (at + 2 < pattern.length() && pattern.at(at + 1) == '-') {
-                int one = foldCase(pattern.at(at), ignoresCase);
-                int other = foldCase(pattern.at(at + 2), ignoresCase);
-                int folded = foldCase(value, ignoresCase);
-                found |= folded >= Math.min(one, other) && folded <= Math.max(one, other);
-                at += 3;
+            if (pattern.at(patternIndex) == '\\' && patternIndex + 1 < pattern.length()) {
+                patternIndex++;
+                isInClass |= isSameByte(pattern.at(patternIndex), textByte, ignoresCase);
+                patternIndex++;
+            } else if (patternIndex + 2 < pattern.length() && pattern.at(patternIndex + 1) == '-') {
+                int rangeStart = foldCase(pattern.at(patternIndex), ignoresCase);
+                int rangeEnd = foldCase(pattern.at(patternIndex + 2), ignoresCase);
+                int foldedTextByte = foldCase(textByte, ignoresCase);
+                isInClass |= foldedTextByte >= Math.min(rangeStart, rangeEnd)
+                        && foldedTextByte <= Math.max(rangeStart, rangeEnd);
+                patternIndex += 3;
             } else {
-                found |= isSameByte(pattern.at(at), value, ignoresCase);
-                at++;
+                isInClass |= isSameByte(pattern.at(patternIndex), textByte, ignoresCase);
+                patternIndex++;
             }
         }
-        int next = Math.min(at + 1, pattern.length());
-        return found == isNegated ? ~next : next;
+        int nextPatternIndex = Math.min(patternIndex + 1, pattern.length());
+        return isInClass == isNegated ? ~nextPatternIndex : nextPatternIndex;
     }
 
     private static boolean isSameByte(byte one, byte other, boolean ignoresCase) {

@@ -14,53 +14,55 @@ public final class GrowingBuffers {
     /// (`MALLOC_MMAP_THRESHOLD_` in `bin/launch`).
     private static final int LARGE_BUFFER_BYTES_MIN = 1 << 20;
 
-    private static final boolean HAS_MEMORY_LIMIT = MemoryCeiling.LIMIT_BYTES > 0;
+    private static final boolean HAS_MEMORY_LIMIT = MemoryCeiling.MEMORY_LIMIT_BYTES > 0;
 
     /// The most capacity that a buffer gets beyond what is needed.
-    private static final long SPARE_BYTES_MAX = HAS_MEMORY_LIMIT
-            ? Math.clamp(MemoryCeiling.LIMIT_BYTES / 256, LARGE_BUFFER_BYTES_MIN, 4 << 20)
+    private static final long SPARE_CAPACITY_BYTES_MAX = HAS_MEMORY_LIMIT
+            ? Math.clamp(MemoryCeiling.MEMORY_LIMIT_BYTES / 256, LARGE_BUFFER_BYTES_MIN, 4 << 20)
             : Integer.MAX_VALUE;
 
     private GrowingBuffers() {}
 
     public static ByteBuf allocate(ByteBufAllocator allocator, int capacity) {
         MemoryCeiling.measureIfDue();
-        return makeResident(allocator.directBuffer(capacity), 0);
+        return populateOrSwapPages(allocator.directBuffer(capacity), 0);
     }
 
-    /// Makes room for `bytes` more bytes after the writer index, and keeps those between the reader and the writer
-    /// index. A small buffer doubles, and a large one grows by up to half its size. Above its `maxCapacity`, it is
-    /// replaced.
+    /// Makes room for `moreBytes` more bytes after the writer index, and keeps those between the reader and the
+    /// writer index. A small buffer doubles, and a large one grows by up to half its size. Above its
+    /// `maxCapacity`, it is replaced.
     ///
     /// @return the buffer to use from now on; if it is another one, the given one was released
     /// @throws BufferTooLongException before anything has changed
-    public static ByteBuf makeRoom(ByteBuf buffer, long bytes) {
-        long needed = buffer.writerIndex() + bytes;
-        if (needed <= buffer.capacity()) {
+    public static ByteBuf ensureWritable(ByteBuf buffer, long moreBytes) {
+        long neededCapacity = buffer.writerIndex() + moreBytes;
+        if (neededCapacity <= buffer.capacity()) {
             return buffer;
         }
-        BufferTooLongException.throwIfTooLong(needed);
-        return resize(buffer, (int) (buffer.capacity() + growthBytes(buffer, bytes)));
+        BufferTooLongException.throwIfTooLong(neededCapacity);
+        return resize(buffer, (int) (buffer.capacity() + growthBytes(buffer, moreBytes)));
     }
 
-    /// The capacity that [#makeRoom(ByteBuf, long)] would add.
-    public static long growthBytes(ByteBuf buffer, long bytes) {
-        long size = buffer.writerIndex();
-        long needed = size + bytes;
-        if (needed <= buffer.capacity()) {
+    /// The capacity that [#ensureWritable(ByteBuf, long)] would add.
+    public static long growthBytes(ByteBuf buffer, long moreBytes) {
+        long writtenBytes = buffer.writerIndex();
+        long neededCapacity = writtenBytes + moreBytes;
+        if (neededCapacity <= buffer.capacity()) {
             return 0;
         }
-        long preferred =
-                Math.min(size + (size < LARGE_BUFFER_BYTES_MIN ? size : size / 2), BufferTooLongException.BYTES_MAX);
-        return Math.clamp(preferred, needed, needed + SPARE_BYTES_MAX) - buffer.capacity();
+        long preferredCapacity = Math.min(
+                writtenBytes + (writtenBytes < LARGE_BUFFER_BYTES_MIN ? writtenBytes : writtenBytes / 2),
+                BufferTooLongException.BUFFER_BYTES_MAX);
+        return Math.clamp(preferredCapacity, neededCapacity, neededCapacity + SPARE_CAPACITY_BYTES_MAX)
+                - buffer.capacity();
     }
 
-    /// Like [#makeRoom(ByteBuf, long)], with an exact capacity of at least the writer index.
+    /// Like [#ensureWritable(ByteBuf, long)], with an exact capacity of at least the writer index.
     public static ByteBuf resize(ByteBuf buffer, int capacity) {
         if (capacity <= buffer.maxCapacity()) {
             MemoryCeiling.measureIfDue();
-            int before = buffer.capacity();
-            return makeResident(buffer.capacity(capacity), before);
+            int oldCapacity = buffer.capacity();
+            return populateOrSwapPages(buffer.capacity(capacity), oldCapacity);
         }
         return copyAndRelease(buffer, allocate(buffer.alloc(), capacity));
     }
@@ -72,19 +74,19 @@ public final class GrowingBuffers {
     }
 
     /// Makes the unused pages of a large buffer resident, from an index on, or replaces the buffer.
-    private static ByteBuf makeResident(ByteBuf buffer, int from) {
+    private static ByteBuf populateOrSwapPages(ByteBuf buffer, int startOffset) {
         if (!HAS_MEMORY_LIMIT || buffer.capacity() < LARGE_BUFFER_BYTES_MIN) {
             return buffer;
         }
-        long address = buffer.memoryAddress() + from;
-        long bytes = (long) buffer.capacity() - from;
+        long address = buffer.memoryAddress() + startOffset;
+        long bytes = (long) buffer.capacity() - startOffset;
         if (ResidentPages.needsLimitCheck(buffer.capacity())) {
             if (buffer instanceof SwappedBuffer || ResidentPages.tryPopulate(address, bytes)) {
                 return buffer;
             }
-            var file = SwappedBuffer.tryAllocate(buffer.capacity());
-            if (file != null) {
-                return copyAndRelease(buffer, file);
+            var swappedBuffer = SwappedBuffer.tryAllocate(buffer.capacity());
+            if (swappedBuffer != null) {
+                return copyAndRelease(buffer, swappedBuffer);
             }
         }
         ResidentPages.populate(address, bytes);

@@ -18,14 +18,14 @@ public final class HashSlot {
 
     /// The slot: 0 to [#COUNT] − 1.
     public static int of(long address, int length) {
-        int open = indexOf((byte) '{', address, length);
-        if (open < length) {
-            int close = open + 1;
-            while (close < length && Memory.getByte(address + close) != '}') {
-                close++;
+        int openBraceIndex = indexOf((byte) '{', address, length);
+        if (openBraceIndex < length) {
+            int closeBraceIndex = openBraceIndex + 1;
+            while (closeBraceIndex < length && Memory.getByte(address + closeBraceIndex) != '}') {
+                closeBraceIndex++;
             }
-            if (close < length && close > open + 1) {
-                return crc16(address + open + 1, close - open - 1) & (COUNT - 1);
+            if (closeBraceIndex < length && closeBraceIndex > openBraceIndex + 1) {
+                return crc16(address + openBraceIndex + 1, closeBraceIndex - openBraceIndex - 1) & (COUNT - 1);
             }
         }
         return crc16(address, length) & (COUNT - 1);
@@ -38,47 +38,47 @@ public final class HashSlot {
         }
     }
 
-    /// The index of the first byte that equals `wanted`, or `length` if there is none. Checks eight bytes at a time,
-    /// because hardly any key has a hash tag.
-    private static int indexOf(byte wanted, long address, int length) {
-        long pattern = (wanted & 0xff) * ONE_IN_EACH_BYTE;
-        int at = 0;
-        for (; at + 8 <= length; at += 8) {
-            long zeros = Memory.getLong(address + at) ^ pattern;
-            long found = (zeros - ONE_IN_EACH_BYTE) & ~zeros & (ONE_IN_EACH_BYTE << 7);
-            if (found != 0) {
-                return at + (Long.numberOfTrailingZeros(found) >>> 3);
+    /// The index of the first byte that equals `wantedByte`, or `length` if there is none. Checks eight bytes at a
+    /// time, because hardly any key has a hash tag.
+    private static int indexOf(byte wantedByte, long address, int length) {
+        long wantedInEachByte = (wantedByte & 0xff) * ONE_IN_EACH_BYTE;
+        int offset = 0;
+        for (; offset + 8 <= length; offset += 8) {
+            long zeroWhereEqual = Memory.getLong(address + offset) ^ wantedInEachByte;
+            long matchBits = (zeroWhereEqual - ONE_IN_EACH_BYTE) & ~zeroWhereEqual & (ONE_IN_EACH_BYTE << 7);
+            if (matchBits != 0) {
+                return offset + (Long.numberOfTrailingZeros(matchBits) >>> 3);
             }
         }
-        while (at < length && Memory.getByte(address + at) != wanted) {
-            at++;
+        while (offset < length && Memory.getByte(address + offset) != wantedByte) {
+            offset++;
         }
-        return at;
+        return offset;
     }
 
     static int crc16(long address, int length) {
         int crc = 0;
-        long at = address;
-        int left = length;
-        while (left >= 8) {
-            long word = Memory.getLong(at);
-            int first = ((int) word & 0xff) ^ (crc >>> 8);
-            int second = ((int) (word >>> 8) & 0xff) ^ (crc & 0xff);
-            crc = CRC_TABLES[7 * 256 + first]
-                    ^ CRC_TABLES[6 * 256 + second]
+        long nextAddress = address;
+        int remainingBytes = length;
+        while (remainingBytes >= 8) {
+            long word = Memory.getLong(nextAddress);
+            int firstTableIndex = ((int) word & 0xff) ^ (crc >>> 8);
+            int secondTableIndex = ((int) (word >>> 8) & 0xff) ^ (crc & 0xff);
+            crc = CRC_TABLES[7 * 256 + firstTableIndex]
+                    ^ CRC_TABLES[6 * 256 + secondTableIndex]
                     ^ CRC_TABLES[5 * 256 + ((int) (word >>> 16) & 0xff)]
                     ^ CRC_TABLES[4 * 256 + ((int) (word >>> 24) & 0xff)]
                     ^ CRC_TABLES[3 * 256 + ((int) (word >>> 32) & 0xff)]
                     ^ CRC_TABLES[2 * 256 + ((int) (word >>> 40) & 0xff)]
                     ^ CRC_TABLES[256 + ((int) (word >>> 48) & 0xff)]
                     ^ CRC_TABLES[(int) (word >>> 56) & 0xff];
-            at += 8;
-            left -= 8;
+            nextAddress += 8;
+            remainingBytes -= 8;
         }
-        while (left > 0) {
-            crc = (char) (crc << 8) ^ CRC_TABLES[(crc >>> 8) ^ (Memory.getByte(at) & 0xff)];
-            at++;
-            left--;
+        while (remainingBytes > 0) {
+            crc = (char) (crc << 8) ^ CRC_TABLES[(crc >>> 8) ^ (Memory.getByte(nextAddress) & 0xff)];
+            nextAddress++;
+            remainingBytes--;
         }
         return crc;
     }
@@ -95,8 +95,8 @@ public final class HashSlot {
         }
         for (int k = 1; k < 8; k++) {
             for (int value = 0; value < 256; value++) {
-                int previous = tables[(k - 1) * 256 + value];
-                tables[k * 256 + value] = (char) ((previous << 8) ^ tables[previous >>> 8]);
+                int previousTableCrc = tables[(k - 1) * 256 + value];
+                tables[k * 256 + value] = (char) ((previousTableCrc << 8) ^ tables[previousTableCrc >>> 8]);
             }
         }
         return tables;

@@ -12,7 +12,7 @@ public final class KeyHash {
     private static final SecureRandom RANDOM = new SecureRandom();
     private static final long SECRET_LOW = RANDOM.nextLong();
     private static final long SECRET_HIGH = RANDOM.nextLong();
-    private static final int FINAL_ROUNDS = 3;
+    private static final int FINALIZATION_ROUNDS = 3;
 
     private KeyHash() {}
 
@@ -26,9 +26,9 @@ public final class KeyHash {
         long v1 = secretHigh ^ 0x646f72616e646f6dL;
         long v2 = secretLow ^ 0x6c7967656e657261L;
         long v3 = secretHigh ^ 0x7465646279746573L;
-        long last = tailBytesAsLong(address, length) | (long) length << 56;
+        long lastWord = tailBytesAsLong(address, length) | (long) length << 56;
         for (long at = address, left = length; left >= 0; at += 8, left -= 8) {
-            long word = left >= 8 ? Memory.getLong(at) : last;
+            long word = left >= 8 ? Memory.getLong(at) : lastWord;
             v3 ^= word;
             v0 += v1;
             v2 += v3;
@@ -42,7 +42,7 @@ public final class KeyHash {
             v0 ^= word;
         }
         v2 ^= 0xff;
-        for (int round = 0; round < FINAL_ROUNDS; round++) {
+        for (int round = 0; round < FINALIZATION_ROUNDS; round++) {
             v0 += v1;
             v2 += v3;
             v1 = Long.rotateLeft(v1, 13) ^ v0;
@@ -61,10 +61,10 @@ public final class KeyHash {
         if (length >= 8) {
             return Memory.getLong(address + length - 8) >>> 8 >>> (56 - 8 * (length & 7));
         }
-        long rest = 0;
+        long tailWord = 0;
         for (int i = 0; i < length; i++) {
-            rest |= (Memory.getByte(address + i) & 0xffL) << (8 * i);
+            tailWord |= (Memory.getByte(address + i) & 0xffL) << (8 * i);
         }
-        return rest;
+        return tailWord;
     }
 }

@@ -15,10 +15,10 @@ import org.jspecify.annotations.Nullable;
 /// a `VarHandle`.
 public final class Memory {
     private static final MemorySegment ADDRESS_SPACE = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
-    private static final VarHandle LONG = littleEndianHandle(ValueLayout.JAVA_LONG_UNALIGNED);
-    private static final VarHandle INT = littleEndianHandle(ValueLayout.JAVA_INT_UNALIGNED);
-    private static final VarHandle SHORT = littleEndianHandle(ValueLayout.JAVA_SHORT_UNALIGNED);
-    private static final VarHandle BYTE = littleEndianHandle(ValueLayout.JAVA_BYTE);
+    private static final VarHandle LONG_HANDLE = littleEndianHandle(ValueLayout.JAVA_LONG_UNALIGNED);
+    private static final VarHandle INT_HANDLE = littleEndianHandle(ValueLayout.JAVA_INT_UNALIGNED);
+    private static final VarHandle SHORT_HANDLE = littleEndianHandle(ValueLayout.JAVA_SHORT_UNALIGNED);
+    private static final VarHandle BYTE_HANDLE = littleEndianHandle(ValueLayout.JAVA_BYTE);
 
     /// Below this many bytes, a loop of 8-byte moves is faster than the general copy.
     private static final int SMALL_COPY_BYTES_MAX = 64;
@@ -39,7 +39,7 @@ public final class Memory {
     }
 
     /// For assertions in allocators: tells the checker that a block was allocated. Always true.
-    public static boolean reportAllocated(long address, long length) {
+    public static boolean reportAllocatedToChecker(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
             activeChecker.onAllocated(address, length);
@@ -48,7 +48,7 @@ public final class Memory {
     }
 
     /// For assertions in allocators: tells the checker that a block was freed. Always true.
-    public static boolean reportFreed(long address, long length) {
+    public static boolean reportFreedToChecker(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
             activeChecker.onFreed(address, length);
@@ -56,7 +56,7 @@ public final class Memory {
         return true;
     }
 
-    private static boolean isLive(long address, long length) {
+    private static boolean checkIsAllocated(long address, long length) {
         var activeChecker = checker;
         if (activeChecker != null) {
             activeChecker.requireLive(address, length);
@@ -65,149 +65,150 @@ public final class Memory {
     }
 
     public static byte getByte(long address) {
-        assert isLive(address, 1);
-        return (byte) BYTE.get(ADDRESS_SPACE, address);
+        assert checkIsAllocated(address, 1);
+        return (byte) BYTE_HANDLE.get(ADDRESS_SPACE, address);
     }
 
     public static short getShort(long address) {
-        assert isLive(address, 2);
-        return (short) SHORT.get(ADDRESS_SPACE, address);
+        assert checkIsAllocated(address, 2);
+        return (short) SHORT_HANDLE.get(ADDRESS_SPACE, address);
     }
 
     public static int getInt(long address) {
-        assert isLive(address, 4);
-        return (int) INT.get(ADDRESS_SPACE, address);
+        assert checkIsAllocated(address, 4);
+        return (int) INT_HANDLE.get(ADDRESS_SPACE, address);
     }
 
     public static long getLong(long address) {
-        assert isLive(address, 8);
-        return (long) LONG.get(ADDRESS_SPACE, address);
+        assert checkIsAllocated(address, 8);
+        return (long) LONG_HANDLE.get(ADDRESS_SPACE, address);
     }
 
     public static void putByte(long address, byte value) {
-        assert isLive(address, 1);
-        BYTE.set(ADDRESS_SPACE, address, value);
+        assert checkIsAllocated(address, 1);
+        BYTE_HANDLE.set(ADDRESS_SPACE, address, value);
     }
 
     public static void putShort(long address, short value) {
-        assert isLive(address, 2);
-        SHORT.set(ADDRESS_SPACE, address, value);
+        assert checkIsAllocated(address, 2);
+        SHORT_HANDLE.set(ADDRESS_SPACE, address, value);
     }
 
     public static void putInt(long address, int value) {
-        assert isLive(address, 4);
-        INT.set(ADDRESS_SPACE, address, value);
+        assert checkIsAllocated(address, 4);
+        INT_HANDLE.set(ADDRESS_SPACE, address, value);
     }
 
     public static void putLong(long address, long value) {
-        assert isLive(address, 8);
-        LONG.set(ADDRESS_SPACE, address, value);
+        assert checkIsAllocated(address, 8);
+        LONG_HANDLE.set(ADDRESS_SPACE, address, value);
     }
 
     /// Like [#getLong(long)], for memory that may have been freed: used by allocators, and for prefetching without a
     /// lock.
     public static long getLongUnchecked(long address) {
-        return (long) LONG.get(ADDRESS_SPACE, address);
+        return (long) LONG_HANDLE.get(ADDRESS_SPACE, address);
     }
 
     /// Like [#putLong(long, long)], for allocators.
     public static void putLongUnchecked(long address, long value) {
-        LONG.set(ADDRESS_SPACE, address, value);
+        LONG_HANDLE.set(ADDRESS_SPACE, address, value);
     }
 
     /// Copies between two ranges that do not overlap.
-    public static void copy(long from, long to, long length) {
-        assert isLive(from, length) && isLive(to, length);
+    public static void copy(long fromAddress, long toAddress, long length) {
+        assert checkIsAllocated(fromAddress, length) && checkIsAllocated(toAddress, length);
         if (length > SMALL_COPY_BYTES_MAX) {
-            MemorySegment.copy(ADDRESS_SPACE, from, ADDRESS_SPACE, to, length);
+            MemorySegment.copy(ADDRESS_SPACE, fromAddress, ADDRESS_SPACE, toAddress, length);
             return;
         }
-        int moved = 0;
-        int size = (int) length;
-        for (; moved + 8 <= size; moved += 8) {
-            putLong(to + moved, getLong(from + moved));
+        int copiedBytes = 0;
+        int intLength = (int) length;
+        for (; copiedBytes + 8 <= intLength; copiedBytes += 8) {
+            putLong(toAddress + copiedBytes, getLong(fromAddress + copiedBytes));
         }
-        if ((size & 4) != 0) {
-            putInt(to + moved, getInt(from + moved));
-            moved += 4;
+        if ((intLength & 4) != 0) {
+            putInt(toAddress + copiedBytes, getInt(fromAddress + copiedBytes));
+            copiedBytes += 4;
         }
-        if ((size & 2) != 0) {
-            putShort(to + moved, getShort(from + moved));
-            moved += 2;
+        if ((intLength & 2) != 0) {
+            putShort(toAddress + copiedBytes, getShort(fromAddress + copiedBytes));
+            copiedBytes += 2;
         }
-        if ((size & 1) != 0) {
-            putByte(to + moved, getByte(from + moved));
+        if ((intLength & 1) != 0) {
+            putByte(toAddress + copiedBytes, getByte(fromAddress + copiedBytes));
         }
     }
 
     /// Copies between two ranges that may overlap.
-    public static void move(long from, long to, long length) {
-        assert isLive(from, length) && isLive(to, length);
-        MemorySegment.copy(ADDRESS_SPACE, from, ADDRESS_SPACE, to, length);
+    public static void move(long fromAddress, long toAddress, long length) {
+        assert checkIsAllocated(fromAddress, length) && checkIsAllocated(toAddress, length);
+        MemorySegment.copy(ADDRESS_SPACE, fromAddress, ADDRESS_SPACE, toAddress, length);
     }
 
-    public static void copy(byte[] from, int offset, long to, int length) {
-        assert isLive(to, length);
-        MemorySegment.copy(from, offset, ADDRESS_SPACE, ValueLayout.JAVA_BYTE, to, length);
+    public static void copy(byte[] from, int fromOffset, long toAddress, int length) {
+        assert checkIsAllocated(toAddress, length);
+        MemorySegment.copy(from, fromOffset, ADDRESS_SPACE, ValueLayout.JAVA_BYTE, toAddress, length);
     }
 
     /// Copies the remaining bytes, and leaves the position of the buffer as it is.
-    public static void copy(ByteBuffer from, long to) {
-        assert isLive(to, from.remaining());
-        MemorySegment.copy(MemorySegment.ofBuffer(from), 0, ADDRESS_SPACE, to, from.remaining());
+    public static void copy(ByteBuffer from, long toAddress) {
+        assert checkIsAllocated(toAddress, from.remaining());
+        MemorySegment.copy(MemorySegment.ofBuffer(from), 0, ADDRESS_SPACE, toAddress, from.remaining());
     }
 
-    public static void copy(long from, byte[] to, int offset, int length) {
-        assert isLive(from, length);
-        MemorySegment.copy(ADDRESS_SPACE, ValueLayout.JAVA_BYTE, from, to, offset, length);
+    public static void copy(long fromAddress, byte[] to, int toOffset, int length) {
+        assert checkIsAllocated(fromAddress, length);
+        MemorySegment.copy(ADDRESS_SPACE, ValueLayout.JAVA_BYTE, fromAddress, to, toOffset, length);
     }
 
     public static void fill(long address, long length, byte value) {
-        assert isLive(address, length);
+        assert checkIsAllocated(address, length);
         ADDRESS_SPACE.asSlice(address, length).fill(value);
     }
 
     /// A segment over `length` bytes, for calls that take segments or byte buffers.
     public static MemorySegment segment(long address, long length) {
-        assert isLive(address, length);
+        assert checkIsAllocated(address, length);
         return ADDRESS_SPACE.asSlice(address, length);
     }
 
-    public static boolean equal(long one, long other, int length) {
-        int compared = 0;
-        for (; compared + 8 <= length; compared += 8) {
-            if (getLong(one + compared) != getLong(other + compared)) {
+    public static boolean equal(long oneAddress, long otherAddress, int length) {
+        int comparedBytes = 0;
+        for (; comparedBytes + 8 <= length; comparedBytes += 8) {
+            if (getLong(oneAddress + comparedBytes) != getLong(otherAddress + comparedBytes)) {
                 return false;
             }
         }
         if ((length & 4) != 0) {
-            if (getInt(one + compared) != getInt(other + compared)) {
+            if (getInt(oneAddress + comparedBytes) != getInt(otherAddress + comparedBytes)) {
                 return false;
             }
-            compared += 4;
+            comparedBytes += 4;
         }
         if ((length & 2) != 0) {
-            if (getShort(one + compared) != getShort(other + compared)) {
+            if (getShort(oneAddress + comparedBytes) != getShort(otherAddress + comparedBytes)) {
                 return false;
             }
-            compared += 2;
+            comparedBytes += 2;
         }
-        return (length & 1) == 0 || getByte(one + compared) == getByte(other + compared);
+        return (length & 1) == 0 || getByte(oneAddress + comparedBytes) == getByte(otherAddress + comparedBytes);
     }
 
     /// Compares unsigned bytes. If one range is a prefix of the other, the shorter one comes first.
-    public static int compare(long one, int oneLength, long other, int otherLength) {
-        int shared = Math.min(oneLength, otherLength);
-        int compared = 0;
-        for (; compared + 8 <= shared; compared += 8) {
-            long left = getLong(one + compared);
-            long right = getLong(other + compared);
-            if (left != right) {
-                return Long.compareUnsigned(Long.reverseBytes(left), Long.reverseBytes(right));
+    public static int compare(long oneAddress, int oneLength, long otherAddress, int otherLength) {
+        int shorterLength = Math.min(oneLength, otherLength);
+        int comparedBytes = 0;
+        for (; comparedBytes + 8 <= shorterLength; comparedBytes += 8) {
+            long oneWord = getLong(oneAddress + comparedBytes);
+            long otherWord = getLong(otherAddress + comparedBytes);
+            if (oneWord != otherWord) {
+                return Long.compareUnsigned(Long.reverseBytes(oneWord), Long.reverseBytes(otherWord));
             }
         }
-        for (; compared < shared; compared++) {
-            int difference = (getByte(one + compared) & 0xff) - (getByte(other + compared) & 0xff);
+        for (; comparedBytes < shorterLength; comparedBytes++) {
+            int difference =
+                    (getByte(oneAddress + comparedBytes) & 0xff) - (getByte(otherAddress + comparedBytes) & 0xff);
             if (difference != 0) {
                 return difference;
             }

@@ -9,21 +9,21 @@ import java.lang.foreign.MemorySegment;
 public final class NativeBytes {
     private static final int INITIAL_BYTES = 256;
 
-    private final Slice view = new Slice();
-    private MemorySegment memory = Arena.ofAuto().allocate(INITIAL_BYTES);
+    private final Slice reusedSlice = new Slice();
+    private MemorySegment buffer = Arena.ofAuto().allocate(INITIAL_BYTES);
 
     /// Copies the bytes; the result is valid until the next call.
     public Slice copyOf(byte[] bytes) {
-        var copy = reserve(bytes.length);
+        var copy = uninitializedSlice(bytes.length);
         Memory.copy(bytes, 0, copy.address(), bytes.length);
         return copy;
     }
 
     /// Memory for this many bytes, which the caller fills; valid until the next call.
-    public Slice reserve(int length) {
-        if (length > memory.byteSize()) {
-            memory = Arena.ofAuto().allocate(Math.max(length, memory.byteSize() * 2));
+    public Slice uninitializedSlice(int length) {
+        if (length > buffer.byteSize()) {
+            buffer = Arena.ofAuto().allocate(Math.max(length, buffer.byteSize() * 2));
         }
-        return view.point(memory.address(), length);
+        return reusedSlice.point(buffer.address(), length);
     }
 }

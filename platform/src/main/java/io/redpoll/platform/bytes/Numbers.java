@@ -3,72 +3,72 @@ package io.redpoll.platform.bytes;
 /// Decimal whole numbers in bytes, parsed and written like in Redis (util.c, string2ll and ll2string).
 public final class Numbers {
     /// The longest text: a minus sign and 19 digits.
-    public static final int LONG_LENGTH_MAX = 20;
+    public static final int LONG_TEXT_BYTES_MAX = 20;
 
     private Numbers() {}
 
     /// Whether the bytes are exactly the text that [#write(long, long)] writes for some number.
     public static boolean isLong(long address, int length) {
-        if (length == 0 || length > LONG_LENGTH_MAX) {
+        if (length == 0 || length > LONG_TEXT_BYTES_MAX) {
             return false;
         }
-        int first = Memory.getByte(address);
-        boolean negative = first == '-';
-        int at = negative ? 1 : 0;
-        int digits = length - at;
-        if (digits == 0 || digits > 19) {
+        int firstByte = Memory.getByte(address);
+        boolean isNegative = firstByte == '-';
+        int offset = isNegative ? 1 : 0;
+        int digitCount = length - offset;
+        if (digitCount == 0 || digitCount > 19) {
             return false;
         }
-        int leading = Memory.getByte(address + at);
-        if (leading == '0') {
+        int leadingDigit = Memory.getByte(address + offset);
+        if (leadingDigit == '0') {
             return length == 1;
         }
         long value = 0;
-        for (; at < length; at++) {
-            int digit = Memory.getByte(address + at) - '0';
+        for (; offset < length; offset++) {
+            int digit = Memory.getByte(address + offset) - '0';
             if (digit < 0 || digit > 9) {
                 return false;
             }
             value = value * 10 + digit;
         }
         // 19 digits can overflow at most once, which makes the value negative.
-        return value >= 0 || (negative && value == Long.MIN_VALUE);
+        return value >= 0 || (isNegative && value == Long.MIN_VALUE);
     }
 
     /// Parses the number. Requires that [#isLong(long, int)] is true.
     public static long toLong(long address, int length) {
-        boolean negative = Memory.getByte(address) == '-';
+        boolean isNegative = Memory.getByte(address) == '-';
         long value = 0;
-        for (int at = negative ? 1 : 0; at < length; at++) {
+        for (int at = isNegative ? 1 : 0; at < length; at++) {
             value = value * 10 + (Memory.getByte(address + at) - '0');
         }
-        return negative ? -value : value;
+        return isNegative ? -value : value;
     }
 
     /// The length of the text that [#write(long, long)] writes: 1 to 20.
-    public static int lengthOf(long value) {
+    public static int decimalLength(long value) {
         if (value == Long.MIN_VALUE) {
-            return LONG_LENGTH_MAX;
+            return LONG_TEXT_BYTES_MAX;
         }
-        int sign = value < 0 ? 1 : 0;
-        long rest = Math.abs(value);
-        int digits = 1;
-        for (long bound = 10; digits < 19 && rest >= bound; bound *= 10) {
-            digits++;
+        int signLength = value < 0 ? 1 : 0;
+        long magnitude = Math.abs(value);
+        int digitCount = 1;
+        for (long bound = 10; digitCount < 19 && magnitude >= bound; bound *= 10) {
+            digitCount++;
         }
-        return sign + digits;
+        return signLength + digitCount;
     }
 
     /// Writes the number and returns the length of its text.
     public static int write(long address, long value) {
-        int length = lengthOf(value);
-        long at = address + length - 1;
-        long rest = value < 0 ? value : -value;
+        int length = decimalLength(value);
+        long digitAddress = address + length - 1;
+        long negatedRest = value < 0 ? value : -value;
         do {
-            long next = rest / 10;
-            Memory.putByte(at--, (byte) ('0' + (next * 10 - rest)));
-            rest = next;
-        } while (rest != 0);
+            long quotient = negatedRest / 10;
+            Memory.putByte(digitAddress--, (byte) ('0' + (quotient * 10 - negatedRest)));
+            negatedRest = quotient;
+        } while (negatedRest != 0);
         if (value < 0) {
             Memory.putByte(address, (byte) '-');
         }

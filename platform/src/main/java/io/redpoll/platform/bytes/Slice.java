@@ -23,9 +23,9 @@ public final class Slice {
 
     private long address;
     private int length;
-    private int slot = SLOT_UNKNOWN;
-    private boolean isHashed;
-    private long hash;
+    private int cachedSlot = SLOT_UNKNOWN;
+    private boolean isHashCached;
+    private long cachedHash;
 
     /// An empty view, which can be set later.
     public Slice() {}
@@ -45,8 +45,8 @@ public final class Slice {
     public Slice point(long address, int length) {
         this.address = address;
         this.length = length;
-        this.slot = SLOT_UNKNOWN;
-        this.isHashed = false;
+        this.cachedSlot = SLOT_UNKNOWN;
+        this.isHashCached = false;
         return this;
     }
 
@@ -54,18 +54,18 @@ public final class Slice {
     public Slice point(long address, int length, long hash, int slot) {
         this.address = address;
         this.length = length;
-        this.hash = hash;
-        this.isHashed = true;
-        this.slot = slot;
+        this.cachedHash = hash;
+        this.isHashCached = true;
+        this.cachedSlot = slot;
         return this;
     }
 
     public Slice point(Slice other) {
         this.address = other.address;
         this.length = other.length;
-        this.slot = other.slot;
-        this.hash = other.hash;
-        this.isHashed = other.isHashed;
+        this.cachedSlot = other.cachedSlot;
+        this.cachedHash = other.cachedHash;
+        this.isHashCached = other.isHashCached;
         return this;
     }
 
@@ -88,19 +88,19 @@ public final class Slice {
 
     /// [KeyHash] of the bytes, computed once.
     public long hash() {
-        if (!isHashed) {
-            hash = KeyHash.of(address, length);
-            isHashed = true;
+        if (!isHashCached) {
+            cachedHash = KeyHash.of(address, length);
+            isHashCached = true;
         }
-        return hash;
+        return cachedHash;
     }
 
     /// [HashSlot] of the bytes, computed once.
     public int slot() {
-        if (slot == SLOT_UNKNOWN) {
-            slot = HashSlot.of(address, length);
+        if (cachedSlot == SLOT_UNKNOWN) {
+            cachedSlot = HashSlot.of(address, length);
         }
-        return slot;
+        return cachedSlot;
     }
 
     /// Whether the bytes are `word`, ignoring the case of ASCII letters.

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     private static final AtomicLong TOTAL_CAPACITY_BYTES = new AtomicLong();
 
-    private static volatile Mapper mapper = (_, _) -> null;
+    private static volatile Mapper swapFileMapper = (_, _) -> null;
 
     /// Provides the files. Safe for any thread.
     @FunctionalInterface
@@ -25,32 +25,32 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
     }
 
     private final Arena arena;
-    private int unusedBytes;
+    private int bytesBeyondCapacity;
 
-    private SwappedBuffer(Arena arena, ByteBuffer file) {
-        super(UnpooledByteBufAllocator.DEFAULT, file, file.capacity());
+    private SwappedBuffer(Arena arena, ByteBuffer mappedFile) {
+        super(UnpooledByteBufAllocator.DEFAULT, mappedFile, mappedFile.capacity());
         this.arena = arena;
-        TOTAL_CAPACITY_BYTES.addAndGet(file.capacity());
+        TOTAL_CAPACITY_BYTES.addAndGet(mappedFile.capacity());
     }
 
     /// Without this call, no buffer moves to a file.
-    public static void enable(Mapper newMapper) {
-        mapper = newMapper;
+    public static void setSwapFileMapper(Mapper newMapper) {
+        swapFileMapper = newMapper;
     }
 
     /// Returns an empty buffer; null if the disk has no room.
     @SuppressWarnings("MustBeClosedChecker") // the buffer closes its arena
     static @Nullable ByteBuf tryAllocate(int capacity) {
-        long bytes = Math.max(capacity, Math.min(2L * capacity, BufferTooLongException.BYTES_MAX));
+        long mappedBytes = Math.max(capacity, Math.min(2L * capacity, BufferTooLongException.BUFFER_BYTES_MAX));
         var arena = Arena.ofShared();
-        var file = mapper.map(bytes, arena);
-        if (file == null) {
+        var mappedFile = swapFileMapper.map(mappedBytes, arena);
+        if (mappedFile == null) {
             arena.close();
             return null;
         }
         // Some I/O of the JDK refuses the buffers of a shared arena.
-        var unscoped = MemorySegment.ofAddress(file.address()).reinterpret(bytes);
-        return new SwappedBuffer(arena, unscoped.asByteBuffer()).clear().capacity(capacity);
+        var unscopedSegment = MemorySegment.ofAddress(mappedFile.address()).reinterpret(mappedBytes);
+        return new SwappedBuffer(arena, unscopedSegment.asByteBuffer()).clear().capacity(capacity);
     }
 
     /// The capacity of all such buffers, which Netty does not count. Safe for any thread.
@@ -60,7 +60,7 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
 
     @Override
     public int capacity() {
-        return maxCapacity() - unusedBytes;
+        return maxCapacity() - bytesBeyondCapacity;
     }
 
     @Override
@@ -68,7 +68,7 @@ public final class SwappedBuffer extends UnpooledUnsafeDirectByteBuf {
         checkNewCapacity(newCapacity);
         trimIndicesToCapacity(newCapacity);
         TOTAL_CAPACITY_BYTES.addAndGet((long) newCapacity - capacity());
-        unusedBytes = maxCapacity() - newCapacity;
+        bytesBeyondCapacity = maxCapacity() - newCapacity;
         return this;
     }
 

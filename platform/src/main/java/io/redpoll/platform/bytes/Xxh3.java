@@ -97,35 +97,36 @@ public final class Xxh3 {
     }
 
     private static long hashOver240Bytes(long address, int length) {
-        long[] sums = {PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3, PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1};
-        long last = address + length - STRIPE_BYTES;
-        long at = address;
-        for (; at + BLOCK_BYTES < address + length; at += BLOCK_BYTES) {
+        long[] accumulators = {PRIME32_3, PRIME64_1, PRIME64_2, PRIME64_3, PRIME64_4, PRIME32_2, PRIME64_5, PRIME32_1};
+        long lastStripeAddress = address + length - STRIPE_BYTES;
+        long nextAddress = address;
+        for (; nextAddress + BLOCK_BYTES < address + length; nextAddress += BLOCK_BYTES) {
             for (int stripe = 0; stripe < STRIPES_PER_BLOCK; stripe++) {
-                accumulate(sums, at + (long) stripe * STRIPE_BYTES, 8 * stripe);
+                accumulate(accumulators, nextAddress + (long) stripe * STRIPE_BYTES, 8 * stripe);
             }
             for (int i = 0; i < 8; i++) {
-                long sum = sums[i];
-                sums[i] = (sum ^ (sum >>> 47) ^ secretWordAt(SECRET_BYTES - STRIPE_BYTES + 8 * i)) * PRIME32_1;
+                long sum = accumulators[i];
+                accumulators[i] = (sum ^ (sum >>> 47) ^ secretWordAt(SECRET_BYTES - STRIPE_BYTES + 8 * i)) * PRIME32_1;
             }
         }
-        for (int stripe = 0; at + STRIPE_BYTES < address + length; at += STRIPE_BYTES, stripe++) {
-            accumulate(sums, at, 8 * stripe);
+        for (int stripe = 0; nextAddress + STRIPE_BYTES < address + length; nextAddress += STRIPE_BYTES, stripe++) {
+            accumulate(accumulators, nextAddress, 8 * stripe);
         }
-        accumulate(sums, last, SECRET_BYTES - STRIPE_BYTES - 7);
+        accumulate(accumulators, lastStripeAddress, SECRET_BYTES - STRIPE_BYTES - 7);
         long sum = length * PRIME64_1;
         for (int i = 0; i < 8; i += 2) {
-            sum += multiplyAndFold(sums[i] ^ secretWordAt(11 + 8 * i), sums[i + 1] ^ secretWordAt(19 + 8 * i));
+            sum += multiplyAndFold(
+                    accumulators[i] ^ secretWordAt(11 + 8 * i), accumulators[i + 1] ^ secretWordAt(19 + 8 * i));
         }
         return avalanche(sum);
     }
 
-    private static void accumulate(long[] sums, long stripe, int secretOffset) {
+    private static void accumulate(long[] accumulators, long stripeAddress, int secretOffset) {
         for (int i = 0; i < 8; i++) {
-            long word = Memory.getLong(stripe + 8L * i);
-            long keyed = word ^ secretWordAt(secretOffset + 8 * i);
-            sums[i ^ 1] += word;
-            sums[i] += (keyed & 0xffff_ffffL) * (keyed >>> 32);
+            long word = Memory.getLong(stripeAddress + 8L * i);
+            long wordXorSecret = word ^ secretWordAt(secretOffset + 8 * i);
+            accumulators[i ^ 1] += word;
+            accumulators[i] += (wordXorSecret & 0xffff_ffffL) * (wordXorSecret >>> 32);
         }
     }
 

@@ -17,20 +17,20 @@ public final class DurableFile {
     /// Replaces the content of a file, or creates the file with mode 600. The content is on disk when this method
     /// returns. Two threads must not write the same file at once: one would publish the other's unfinished copy.
     public static void write(Path file, byte[] content) throws IOException {
-        var unfinished = file.resolveSibling(file.getFileName() + TEMP_FILE_SUFFIX);
-        try (var channel = PrivateFiles.createReplacement(unfinished, file, PrivateFiles.OWNER_ONLY)) {
+        var tempFile = file.resolveSibling(file.getFileName() + TEMP_FILE_SUFFIX);
+        try (var channel = PrivateFiles.createReplacement(tempFile, file, PrivateFiles.OWNER_ONLY)) {
             var bytes = ByteBuffer.wrap(content);
             while (bytes.hasRemaining()) {
                 channel.write(bytes);
             }
             channel.force(true);
         }
-        Files.move(unfinished, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-        forceDirectoryOf(file);
+        Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+        fsyncDirectoryOf(file);
     }
 
     /// Syncs the file's directory, so that the creation, renaming or removal of a file in it survives a power failure.
-    public static void forceDirectoryOf(Path file) throws IOException {
+    public static void fsyncDirectoryOf(Path file) throws IOException {
         var directory = file.toAbsolutePath().getParent();
         if (directory != null) {
             try (var channel = FileChannel.open(directory, StandardOpenOption.READ)) {

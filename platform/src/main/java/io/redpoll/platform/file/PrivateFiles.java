@@ -30,17 +30,18 @@ public final class PrivateFiles {
         return FileChannel.open(file, Set.of(options), PosixFilePermissions.asFileAttribute(OWNER_ONLY));
     }
 
-    /// Creates an empty file that will be renamed to `replaced`, with the mode of that file. Opens it for writing.
+    /// Creates an empty file that will be renamed to `replacedFile`, with the mode of that file. Opens it for
+    /// writing.
     ///
-    /// @param modeIfNew applies if `replaced` does not exist
-    public static FileChannel createReplacement(Path file, Path replaced, Set<PosixFilePermission> modeIfNew)
+    /// @param permissionsIfNew applies if `replacedFile` does not exist
+    public static FileChannel createReplacement(Path file, Path replacedFile, Set<PosixFilePermission> permissionsIfNew)
             throws IOException {
-        var mode = Files.exists(replaced) ? Files.getPosixFilePermissions(replaced) : modeIfNew;
+        var permissions = Files.exists(replacedFile) ? Files.getPosixFilePermissions(replacedFile) : permissionsIfNew;
         Files.deleteIfExists(file);
         return FileChannel.open(
                 file,
                 Set.of(StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE),
-                PosixFilePermissions.asFileAttribute(mode));
+                PosixFilePermissions.asFileAttribute(permissions));
     }
 
     /// Creates a directory and its missing parents with mode 700.

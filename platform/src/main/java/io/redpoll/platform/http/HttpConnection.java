@@ -42,53 +42,55 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     private static final int HEADERS_MAX = 100;
 
     /// Netty copies the value of a header for each line that continues it.
-    private static final int LINES_MAX = 2 * HEADERS_MAX;
+    private static final int REQUEST_LINES_MAX = 2 * HEADERS_MAX;
 
     /// In a chunk of its own, one byte of a body comes with two lines, and may end a third.
-    private static final int LINES_PER_BODY_BYTE = 3;
+    private static final int LINES_PER_BODY_BYTE_MAX = 3;
 
     private final SocketChannel channel;
     private final InetAddress peerAddress;
     private final HttpListener.Limits limits;
     private final HttpListener.Handler handler;
     private final Executor handlerExecutor;
-    private final Consumer<HttpConnection> onEnd;
+    private final Consumer<HttpConnection> onConnectionEnded;
 
     private @Nullable HttpExchange exchange;
     private @Nullable Future<?> timeoutTask;
     private int headerCount;
     private int bodyBytesMax;
-    private boolean isReading = true;
-    private boolean isAnswering;
+    private boolean isReadingRequest = true;
+    private boolean isHandlerRunning;
 
-    /// @param onEnd called when the connection is closed and no thread works for it any more
+    /// @param onConnectionEnded called when the connection is closed and no thread works for it any more
     HttpConnection(
             SocketChannel channel,
             HttpListener.Limits limits,
             HttpListener.Handler handler,
             Executor handlerExecutor,
-            Consumer<HttpConnection> onEnd) {
+            Consumer<HttpConnection> onConnectionEnded) {
         this.channel = channel;
         this.peerAddress = channel.remoteAddress().getAddress();
         this.limits = limits;
         this.handler = handler;
         this.handlerExecutor = handlerExecutor;
-        this.onEnd = onEnd;
+        this.onConnectionEnded = onConnectionEnded;
     }
 
     void start() {
-        var counting = DefaultHttpHeadersFactory.headersFactory().withNameValidator(this::checkHeader);
-        var decoding = new HttpDecoderConfig()
+        var countingHeadersFactory =
+                DefaultHttpHeadersFactory.headersFactory().withNameValidator(this::countAndValidateHeader);
+        var decoderConfig = new HttpDecoderConfig()
                 .setMaxInitialLineLength(limits.requestLineBytesMax())
                 .setMaxHeaderSize(HEADER_BYTES_MAX)
-                .setHeadersFactory(counting)
-                .setTrailersFactory(counting);
-        channel.pipeline().addLast(new LineLimit(), new HttpRequestDecoder(decoding), new HttpResponseEncoder(), this);
+                .setHeadersFactory(countingHeadersFactory)
+                .setTrailersFactory(countingHeadersFactory);
+        channel.pipeline()
+                .addLast(new LineLimit(), new HttpRequestDecoder(decoderConfig), new HttpResponseEncoder(), this);
         startTimeout();
         channel.closeFuture().addListener(_ -> reportEndIfDone());
     }
 
-    private void checkHeader(CharSequence name) {
+    private void countAndValidateHeader(CharSequence name) {
         if (++headerCount > HEADERS_MAX) {
             throw new TooLongHttpHeaderException("more than " + HEADERS_MAX + " headers");
         }
@@ -101,12 +103,13 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
 
         @Override
         protected void channelRead0(ChannelHandlerContext context, ByteBuf received) {
-            while (isReading && received.isReadable()) {
-                int length = received.bytesBefore((byte) '\n') + 1;
-                if (length > 0 && ++lineCount > LINES_MAX + (long) LINES_PER_BODY_BYTE * bodyBytesMax) {
+            while (isReadingRequest && received.isReadable()) {
+                int lineBytes = received.bytesBefore((byte) '\n') + 1;
+                if (lineBytes > 0 && ++lineCount > REQUEST_LINES_MAX + (long) LINES_PER_BODY_BYTE_MAX * bodyBytesMax) {
                     refuseRequest(new TooLongHttpHeaderException("too many lines"));
                 } else {
-                    context.fireChannelRead(received.readRetainedSlice(length > 0 ? length : received.readableBytes()));
+                    context.fireChannelRead(
+                            received.readRetainedSlice(lineBytes > 0 ? lineBytes : received.readableBytes()));
                 }
             }
         }
@@ -118,20 +121,20 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
 
     /// Whether the connection waits for its peer to send the request or to receive the answer.
     boolean isWaitingForPeer() {
-        return !isAnswering;
+        return !isHandlerRunning;
     }
 
     /// Closes the socket at once. Closing the channel would wait until TLS has sent its last message.
     void abort() {
-        var first = channel.pipeline().firstContext();
-        if (first != null) {
-            first.close();
+        var firstContext = channel.pipeline().firstContext();
+        if (firstContext != null) {
+            firstContext.close();
         }
     }
 
     @Override
     protected void channelRead0(ChannelHandlerContext context, Object message) {
-        if (!isReading || !(message instanceof HttpObject part)) {
+        if (!isReadingRequest || !(message instanceof HttpObject part)) {
             return;
         }
         if (part.decoderResult().isFailure()) {
@@ -141,23 +144,24 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
         if (part instanceof HttpRequest request) {
             beginExchange(request);
         }
-        var current = exchange;
-        if (current != null && part instanceof HttpContent content) {
-            boolean fits = current.tryAppendToRequestBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
-            if (!fits || content instanceof LastHttpContent) {
+        var currentExchange = exchange;
+        if (currentExchange != null && part instanceof HttpContent content) {
+            boolean bodyFits =
+                    currentExchange.tryAppendToRequestBody(ByteBufUtil.getBytes(content.content()), bodyBytesMax);
+            if (!bodyFits || content instanceof LastHttpContent) {
                 stopReading();
                 stopTimeout();
-                isAnswering = true;
-                handlerExecutor.execute(() -> runHandler(current));
+                isHandlerRunning = true;
+                handlerExecutor.execute(() -> runHandler(currentExchange));
             }
         }
     }
 
     private void beginExchange(HttpRequest request) {
         try {
-            var begun = new HttpExchange(channel, request, new URI(request.uri()), limits.timeout());
-            bodyBytesMax = handler.bodyBytesMax(begun);
-            exchange = begun;
+            var newExchange = new HttpExchange(channel, request, new URI(request.uri()), limits.timeout());
+            bodyBytesMax = handler.bodyBytesMax(newExchange);
+            exchange = newExchange;
         } catch (URISyntaxException e) {
             refuseRequest(e);
         }
@@ -175,29 +179,29 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
 
     /// From now on, received bytes are discarded without being parsed.
     private void stopReading() {
-        isReading = false;
+        isReadingRequest = false;
         channel.pipeline().remove(HttpRequestDecoder.class);
     }
 
     /// Runs on a virtual thread.
-    private void runHandler(HttpExchange current) {
+    private void runHandler(HttpExchange currentExchange) {
         try {
-            handler.answer(current);
+            handler.answer(currentExchange);
         } catch (IOException | RuntimeException e) {
             LOG.log(Level.FINE, "Cannot answer an HTTP request", e);
         } finally {
             try {
-                channel.eventLoop().execute(() -> onHandlerFinished(current));
+                channel.eventLoop().execute(() -> onHandlerFinished(currentExchange));
             } catch (RejectedExecutionException closed) {
                 // The listener has closed all connections.
             }
         }
     }
 
-    private void onHandlerFinished(HttpExchange current) {
-        isAnswering = false;
+    private void onHandlerFinished(HttpExchange currentExchange) {
+        isHandlerRunning = false;
         startTimeout();
-        current.closeWhenSent();
+        currentExchange.closeWhenSent();
         reportEndIfDone();
     }
 
@@ -212,15 +216,15 @@ final class HttpConnection extends SimpleChannelInboundHandler<Object> {
     }
 
     private void reportEndIfDone() {
-        if (!isAnswering && !channel.isOpen()) {
+        if (!isHandlerRunning && !channel.isOpen()) {
             stopTimeout();
-            onEnd.accept(this);
+            onConnectionEnded.accept(this);
         }
     }
 
     @Override
     public void userEventTriggered(ChannelHandlerContext context, Object event) {
-        if (isReading && event instanceof ChannelInputShutdownEvent) {
+        if (isReadingRequest && event instanceof ChannelInputShutdownEvent) {
             abort();
         }
     }

@@ -37,7 +37,7 @@ public final class HttpExchange {
     /// Null if the body is too long.
     private @Nullable ByteArrayOutputStream requestBody = new ByteArrayOutputStream(0);
 
-    private @Nullable ChannelFuture lastWrite;
+    private @Nullable ChannelFuture lastWriteFuture;
 
     HttpExchange(SocketChannel channel, HttpRequest request, URI uri, Duration writeTimeout) {
         this.channel = channel;
@@ -98,15 +98,16 @@ public final class HttpExchange {
 
     /// Sends the whole response, without waiting for the peer. The content must not be changed any more.
     public void sendResponse(int statusCode, byte[] content) {
-        var sent = method().equals("HEAD") ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(content);
-        var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(statusCode), sent);
+        var responseBody = method().equals("HEAD") ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(content);
+        var response =
+                new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.valueOf(statusCode), responseBody);
         response.headers().set(responseHeaders).setInt(HttpHeaderNames.CONTENT_LENGTH, content.length);
-        lastWrite = channel.writeAndFlush(response);
+        lastWriteFuture = channel.writeAndFlush(response);
     }
 
     /// Begins a response with status 200 whose content ends when the handler returns.
     public void beginStreamedResponse() {
-        lastWrite = channel.writeAndFlush(
+        lastWriteFuture = channel.writeAndFlush(
                 new DefaultHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK, responseHeaders));
     }
 
@@ -114,11 +115,11 @@ public final class HttpExchange {
     ///
     /// @throws IOException if the peer has closed the connection, or does not read in time
     public void writeToStream(byte[] content) throws IOException {
-        var write = channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(content)));
-        lastWrite = write;
+        var writeFuture = channel.writeAndFlush(new DefaultHttpContent(Unpooled.wrappedBuffer(content)));
+        lastWriteFuture = writeFuture;
         try {
-            if (!write.await(writeTimeout.toMillis()) || !write.isSuccess()) {
-                throw new IOException("the peer does not receive the response", write.cause());
+            if (!writeFuture.await(writeTimeout.toMillis()) || !writeFuture.isSuccess()) {
+                throw new IOException("the peer does not receive the response", writeFuture.cause());
             }
         } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
@@ -128,26 +129,26 @@ public final class HttpExchange {
 
     /// Whether a response has begun.
     public boolean hasResponseBegun() {
-        return lastWrite != null;
+        return lastWriteFuture != null;
     }
 
     /// Closes the socket unless the operating system has taken the response. Waits until the event loop has done
     /// that, so that responses cannot pile up in its queue.
     void abortIfUnsent() {
-        var aborted = channel.eventLoop().submit(() -> {
-            var first = channel.pipeline().firstContext();
-            if (first != null && lastWrite != null && !lastWrite.isDone()) {
-                first.close();
+        var abortTask = channel.eventLoop().submit(() -> {
+            var firstContext = channel.pipeline().firstContext();
+            if (firstContext != null && lastWriteFuture != null && !lastWriteFuture.isDone()) {
+                firstContext.close();
             }
         });
-        aborted.awaitUninterruptibly();
+        abortTask.awaitUninterruptibly();
     }
 
     void closeWhenSent() {
-        var write = lastWrite != null
-                ? lastWrite
+        var writeFuture = lastWriteFuture != null
+                ? lastWriteFuture
                 : channel.writeAndFlush(emptyResponse(HttpResponseStatus.INTERNAL_SERVER_ERROR));
-        write.addListener(ChannelFutureListener.CLOSE);
+        writeFuture.addListener(ChannelFutureListener.CLOSE);
     }
 
     static FullHttpResponse emptyResponse(HttpResponseStatus status) {

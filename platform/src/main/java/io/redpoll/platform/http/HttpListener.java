@@ -41,22 +41,22 @@ public final class HttpListener implements AutoCloseable {
     private static final int HANDSHAKE_BYTES_MAX = 6 << 10;
 
     /// A handshake with one such ClientHello is never refused, because it may be a health check.
-    private static final int EXEMPT_HANDSHAKE_BYTES_MAX = 2 << 10;
+    private static final int UNCHECKED_HANDSHAKE_BYTES_MAX = 2 << 10;
 
     private static final int HANDSHAKE_HEAP_BYTES_MAX =
             HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE * HANDSHAKE_BYTES_MAX;
 
     /// The heap that the headers of an incomplete request can take.
-    private static final int REQUEST_HEAP_BYTES = 64 << 10;
+    private static final int HEAP_BYTES_PER_REQUEST = 64 << 10;
 
     /// So many connections need no room in the heap: for health checks and an operator.
-    private static final int HEAP_EXEMPT_CONNECTIONS_MAX = 16;
+    private static final int CONNECTIONS_BEFORE_HEAP_CHECK = 16;
 
     /// How much is read from one connection before the others. With TLS, each 23 bytes may be a record to decrypt.
     private static final int BYTES_PER_READ_MAX = 4 << 10;
 
     /// As in Redis. A health check waits for the TLS handshakes of all connections before it, even abandoned ones.
-    private static final int BACKLOG = 511;
+    private static final int ACCEPT_BACKLOG = 511;
 
     /// Answers requests.
     public interface Handler {
@@ -76,7 +76,7 @@ public final class HttpListener implements AutoCloseable {
     public record Limits(int connectionsMax, int requestLineBytesMax, Duration timeout) {}
 
     private final Limits limits;
-    private final EventLoopGroup loop =
+    private final EventLoopGroup eventLoopGroup =
             new MultiThreadIoEventLoopGroup(1, new DefaultThreadFactory("http", true), NioIoHandler.newFactory());
     private final ExecutorService handlerExecutor = Executors.newVirtualThreadPerTaskExecutor();
     private final Channel serverChannel;
@@ -91,10 +91,10 @@ public final class HttpListener implements AutoCloseable {
     public HttpListener(InetSocketAddress address, @Nullable SslContext tls, Limits limits, Handler handler)
             throws IOException {
         this.limits = limits;
-        var bound = new ServerBootstrap()
-                .group(loop)
+        var bindFuture = new ServerBootstrap()
+                .group(eventLoopGroup)
                 .channel(NioServerSocketChannel.class)
-                .option(ChannelOption.SO_BACKLOG, BACKLOG)
+                .option(ChannelOption.SO_BACKLOG, ACCEPT_BACKLOG)
                 .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BUFFER_BYTES)
                 // Heap buffers: with a pool of direct ones, each connection would get its own copy of a large answer.
                 .childOption(ChannelOption.ALLOCATOR, new UnpooledByteBufAllocator(false))
@@ -110,13 +110,14 @@ public final class HttpListener implements AutoCloseable {
                 })
                 .bind(address)
                 .awaitUninterruptibly();
-        serverChannel = bound.channel();
-        if (!bound.isSuccess()) {
+        serverChannel = bindFuture.channel();
+        if (!bindFuture.isSuccess()) {
             close();
-            throw bound.cause() instanceof IOException e
+            throw bindFuture.cause() instanceof IOException e
                     ? e
                     : new IOException(
-                            address.isUnresolved() ? "Unresolved address" : "" + bound.cause(), bound.cause());
+                            address.isUnresolved() ? "Unresolved address" : "" + bindFuture.cause(),
+                            bindFuture.cause());
         }
     }
 
@@ -130,29 +131,30 @@ public final class HttpListener implements AutoCloseable {
     }
 
     private void admitConnection(SocketChannel channel, @Nullable SslContext tls, Handler handler) {
-        TcpSocketBudget.PROCESS.admit(channel);
-        if (isFull() && !tryEvictWaitingConnection()) {
+        TcpSocketBudget.PROCESS.trackUntilClosed(channel);
+        if (isAtConnectionLimit() && !tryEvictWaitingConnection()) {
             channel.close();
             return;
         }
         if (tls != null) {
-            var limit = new HandshakeLimit(HANDSHAKE_BYTES_MAX, HttpListener::hasHeapForHandshake);
-            channel.pipeline().addLast(new KeyUpdateLimit(), limit, new JdkSslHandler(tls.newEngine(channel.alloc())));
+            var handshakeLimit = new HandshakeLimit(HANDSHAKE_BYTES_MAX, HttpListener::hasHeapForHandshake);
+            channel.pipeline()
+                    .addLast(new KeyUpdateLimit(), handshakeLimit, new JdkSslHandler(tls.newEngine(channel.alloc())));
         }
         var connection = new HttpConnection(channel, limits, handler, handlerExecutor, connections::remove);
         connections.add(connection);
         connection.start();
     }
 
-    private boolean isFull() {
+    private boolean isAtConnectionLimit() {
         int count = connections.size();
         return count >= limits.connectionsMax()
-                || (count >= HEAP_EXEMPT_CONNECTIONS_MAX
-                        && !MeasuredHeap.allowsGrowth((count + 1L) * REQUEST_HEAP_BYTES, REQUEST_HEAP_BYTES));
+                || (count >= CONNECTIONS_BEFORE_HEAP_CHECK
+                        && !MeasuredHeap.allowsGrowth((count + 1L) * HEAP_BYTES_PER_REQUEST, HEAP_BYTES_PER_REQUEST));
     }
 
     private static boolean hasHeapForHandshake(int receivedBytes) {
-        return receivedBytes <= EXEMPT_HANDSHAKE_BYTES_MAX
+        return receivedBytes <= UNCHECKED_HANDSHAKE_BYTES_MAX
                 || MeasuredHeap.allowsGrowth(HANDSHAKE_HEAP_BYTES_MAX, HANDSHAKE_HEAP_BYTES_MAX);
     }
 
@@ -160,15 +162,15 @@ public final class HttpListener implements AutoCloseable {
     ///
     /// @return false if all connections are being answered
     private boolean tryEvictWaitingConnection() {
-        var waiting =
+        var waitingConnections =
                 connections.stream().filter(HttpConnection::isWaitingForPeer).toList();
-        var counts = new HashMap<InetAddress, Integer>();
-        int most = 0;
-        for (var connection : waiting) {
-            most = Math.max(most, counts.merge(connection.peerAddress(), 1, Integer::sum));
+        var countsByAddress = new HashMap<InetAddress, Integer>();
+        int highestCount = 0;
+        for (var connection : waitingConnections) {
+            highestCount = Math.max(highestCount, countsByAddress.merge(connection.peerAddress(), 1, Integer::sum));
         }
-        for (var connection : waiting) {
-            if (counts.getOrDefault(connection.peerAddress(), 0) == most) {
+        for (var connection : waitingConnections) {
+            if (countsByAddress.getOrDefault(connection.peerAddress(), 0) == highestCount) {
                 connections.remove(connection);
                 connection.abort();
                 return true;
@@ -180,7 +182,7 @@ public final class HttpListener implements AutoCloseable {
     /// Closes the port and all connections, and interrupts the threads that answer.
     @Override
     public void close() {
-        loop.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
+        eventLoopGroup.shutdownGracefully(0, 0, TimeUnit.SECONDS).awaitUninterruptibly();
         handlerExecutor.shutdownNow();
     }
 }

@@ -26,12 +26,12 @@ public final class HttpPort implements AutoCloseable {
     private static final HttpListener.Limits LIMITS = new HttpListener.Limits(128, 4 << 10, Duration.ofSeconds(10));
 
     /// How many requests may wait for a page. The other connections stay available for health checks.
-    private static final int PAGE_REQUESTS_MAX = 16;
+    private static final int CONCURRENT_PAGE_REQUESTS_MAX = 16;
 
     private static final int UNSENT_PAGE_BYTES_MAX = 4 << 20;
 
     private final Map<String, Consumer<HttpExchange>> handlersByPath = new ConcurrentSkipListMap<>();
-    private final Semaphore pageRequestPermits = new Semaphore(PAGE_REQUESTS_MAX);
+    private final Semaphore pageRequestPermits = new Semaphore(CONCURRENT_PAGE_REQUESTS_MAX);
     private final Queue<HttpExchange> latestPageExchanges = new ArrayDeque<>();
     private final HttpListener listener;
 
@@ -56,9 +56,9 @@ public final class HttpPort implements AutoCloseable {
     public interface Pages {
         /// The current page.
         ///
-        /// @param accept the client's `Accept` header; empty if there is none
+        /// @param acceptHeader the client's `Accept` header; empty if there is none
         /// @throws IOException if there is no page now; the client gets the message with status 503
-        Page createPage(String accept) throws IOException;
+        Page createPage(String acceptHeader) throws IOException;
     }
 
     /// The login for a page.
@@ -75,55 +75,57 @@ public final class HttpPort implements AutoCloseable {
     }
 
     /// Adds a page. One page is created at a time.
-    public void addPage(String path, Login login, Pages pages) {
+    public void addPage(String path, Login requiredLogin, Pages pageFactory) {
         handlersByPath.put(path, exchange -> {
-            if (!isLoggedIn(exchange, login)) {
+            if (!hasValidCredentials(exchange, requiredLogin)) {
                 exchange.setHeader("WWW-Authenticate", BASIC_AUTH_PREFIX + "realm=\"metrics\"");
-                answer(exchange, 401, new Page(TEXT_PLAIN, "a user and a password are needed\n"));
+                sendResponse(exchange, 401, new Page(TEXT_PLAIN, "a user and a password are needed\n"));
             } else if (MemoryCeiling.isFilledBySockets()) {
                 // The kernel keeps an unread page for minutes, even after the connection is closed.
-                answer(exchange, 503, new Page(TEXT_PLAIN, "the buffers of sockets fill the memory\n"));
+                sendResponse(exchange, 503, new Page(TEXT_PLAIN, "the buffers of sockets fill the memory\n"));
             } else if (pageRequestPermits.tryAcquire()) {
                 try {
-                    sendPage(exchange, pages);
+                    sendPage(exchange, pageFactory);
                 } finally {
                     pageRequestPermits.release();
                 }
             } else {
-                answer(exchange, 503, new Page(TEXT_PLAIN, "too many requests at the same time\n"));
+                sendResponse(exchange, 503, new Page(TEXT_PLAIN, "too many requests at the same time\n"));
             }
         });
     }
 
     /// A page stays in the heap until its client has read it, so only the latest ones may wait for that.
-    private synchronized void sendPage(HttpExchange exchange, Pages pages) {
+    private synchronized void sendPage(HttpExchange exchange, Pages pageFactory) {
         Page page;
         try {
-            page = pages.createPage(Objects.requireNonNullElse(exchange.header("Accept"), ""));
+            page = pageFactory.createPage(Objects.requireNonNullElse(exchange.header("Accept"), ""));
         } catch (IOException e) {
-            answer(exchange, 503, new Page(TEXT_PLAIN, e.getMessage() + "\n"));
+            sendResponse(exchange, 503, new Page(TEXT_PLAIN, e.getMessage() + "\n"));
             return;
         }
-        answer(exchange, 200, page);
+        sendResponse(exchange, 200, page);
         latestPageExchanges.add(exchange);
-        int countMax = Math.clamp(UNSENT_PAGE_BYTES_MAX / (page.body().length + 1), 2, PAGE_REQUESTS_MAX);
-        while (latestPageExchanges.size() > countMax) {
+        int unsentPagesMax =
+                Math.clamp(UNSENT_PAGE_BYTES_MAX / (page.body().length + 1), 2, CONCURRENT_PAGE_REQUESTS_MAX);
+        while (latestPageExchanges.size() > unsentPagesMax) {
             latestPageExchanges.remove().abortIfUnsent();
         }
     }
 
-    private static boolean isLoggedIn(HttpExchange exchange, Login login) {
+    private static boolean hasValidCredentials(HttpExchange exchange, Login login) {
         if (login.password().isEmpty()) {
             return true;
         }
-        var given = exchange.header("Authorization");
-        if (given == null || !given.regionMatches(true, 0, BASIC_AUTH_PREFIX, 0, BASIC_AUTH_PREFIX.length())) {
+        var authorizationHeader = exchange.header("Authorization");
+        if (authorizationHeader == null
+                || !authorizationHeader.regionMatches(true, 0, BASIC_AUTH_PREFIX, 0, BASIC_AUTH_PREFIX.length())) {
             return false;
         }
-        var expected = (login.user() + ":" + login.password()).getBytes(StandardCharsets.UTF_8);
+        var expectedCredentials = (login.user() + ":" + login.password()).getBytes(StandardCharsets.UTF_8);
         return MessageDigest.isEqual(
-                given.substring(BASIC_AUTH_PREFIX.length()).getBytes(StandardCharsets.UTF_8),
-                Base64.getEncoder().encode(expected));
+                authorizationHeader.substring(BASIC_AUTH_PREFIX.length()).getBytes(StandardCharsets.UTF_8),
+                Base64.getEncoder().encode(expectedCredentials));
     }
 
     /// Adds a health check. It returns status 200 on success, otherwise 503 with one reason per line.
@@ -132,27 +134,27 @@ public final class HttpPort implements AutoCloseable {
     /// @param problems returns the reasons for a failure, as sentences; an empty list means success
     public void addHealthCheck(String path, String successText, Supplier<List<String>> problems) {
         handlersByPath.put(path, exchange -> {
-            var found = problems.get();
-            var text = found.isEmpty() ? successText : String.join("\n", found);
-            answer(exchange, found.isEmpty() ? 200 : 503, new Page(TEXT_PLAIN, text + "\n"));
+            var currentProblems = problems.get();
+            var text = currentProblems.isEmpty() ? successText : String.join("\n", currentProblems);
+            sendResponse(exchange, currentProblems.isEmpty() ? 200 : 503, new Page(TEXT_PLAIN, text + "\n"));
         });
     }
 
     private void route(HttpExchange exchange) {
         var handler = handlersByPath.get(exchange.path());
         if (handler == null) {
-            answer(
+            sendResponse(
                     exchange,
                     404,
                     new Page(TEXT_PLAIN, "there are " + String.join(", ", handlersByPath.keySet()) + "\n"));
         } else if (!exchange.method().equals("GET") && !exchange.method().equals("HEAD")) {
-            answer(exchange, 405, new Page(TEXT_PLAIN, "only GET and HEAD\n"));
+            sendResponse(exchange, 405, new Page(TEXT_PLAIN, "only GET and HEAD\n"));
         } else {
             handler.accept(exchange);
         }
     }
 
-    private static void answer(HttpExchange exchange, int statusCode, Page page) {
+    private static void sendResponse(HttpExchange exchange, int statusCode, Page page) {
         exchange.setHeader("Content-Type", page.contentType());
         exchange.sendResponse(statusCode, page.body());
     }

@@ -10,7 +10,7 @@ import java.util.List;
 ///
 /// As in Redis, `*` means all addresses, and an address with a leading hyphen is optional: the machine may not have it.
 public final class BindAddresses {
-    private static final String OPTIONAL_PREFIX = "-";
+    private static final String OPTIONAL_ADDRESS_PREFIX = "-";
     private static final String WILDCARD_ADDRESS = "0.0.0.0";
 
     private BindAddresses() {}
@@ -18,22 +18,22 @@ public final class BindAddresses {
     /// Returns the required addresses, with loopback addresses last, because other machines cannot reach them. If all
     /// are optional, returns the first one that this machine has, or else loopback.
     ///
-    /// @param bind the arguments of the directive; empty for all addresses
+    /// @param bindAddresses the arguments of the directive; empty for all addresses
     /// @return at least one host
-    public static List<String> reachableHosts(List<String> bind) {
-        if (bind.isEmpty()) {
+    public static List<String> reachableHosts(List<String> bindAddresses) {
+        if (bindAddresses.isEmpty()) {
             return List.of(WILDCARD_ADDRESS);
         }
-        var required = bind.stream()
-                .filter(address -> !address.startsWith(OPTIONAL_PREFIX))
+        var requiredAddresses = bindAddresses.stream()
+                .filter(address -> !address.startsWith(OPTIONAL_ADDRESS_PREFIX))
                 .map(BindAddresses::normalizeWildcard)
                 .sorted(Comparator.comparing(BindAddresses::isLoopback))
                 .toList();
-        if (!required.isEmpty()) {
-            return required;
+        if (!requiredAddresses.isEmpty()) {
+            return requiredAddresses;
         }
-        return List.of(bind.stream()
-                .map(address -> normalizeWildcard(address.substring(OPTIONAL_PREFIX.length())))
+        return List.of(bindAddresses.stream()
+                .map(address -> normalizeWildcard(address.substring(OPTIONAL_ADDRESS_PREFIX.length())))
                 .filter(BindAddresses::isOnThisMachine)
                 .findFirst()
                 .orElse("127.0.0.1"));

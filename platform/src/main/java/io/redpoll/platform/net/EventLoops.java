@@ -16,16 +16,16 @@ public final class EventLoops {
 
     /// Creates a group of event loops. Their threads start only when there is work.
     ///
-    /// @param count the number of event loops; 0 for two per processor
-    public static EventLoopGroup createGroup(int count, ThreadFactory threadFactory) {
+    /// @param loopCount the number of event loops; 0 for two per processor
+    public static EventLoopGroup createGroup(int loopCount, ThreadFactory threadFactory) {
         return new MultiThreadIoEventLoopGroup(
-                count, threadFactory, fastestTransport(DefaultSelectStrategyFactory.INSTANCE));
+                loopCount, threadFactory, fastestTransport(DefaultSelectStrategyFactory.INSTANCE));
     }
 
     /// The fastest transport, with a strategy that decides when an epoll event loop sleeps.
-    public static IoHandlerFactory fastestTransport(SelectStrategyFactory strategies) {
+    public static IoHandlerFactory fastestTransport(SelectStrategyFactory selectStrategyFactory) {
         return Epoll.isAvailable()
-                ? new ResumableEpoll(EpollIoHandler.newFactory(0, strategies))
+                ? new ResumableEpoll(EpollIoHandler.newFactory(0, selectStrategyFactory))
                 : NioIoHandler.newFactory();
     }
 }

@@ -18,7 +18,7 @@ public final class FileDescriptors {
                     ? unix.getMaxFileDescriptorCount()
                     : Long.MAX_VALUE;
 
-    private static final int RESERVED_FOR_FILES = 32;
+    private static final int DESCRIPTORS_KEPT_FOR_FILES = 32;
 
     private FileDescriptors() {}
 
@@ -26,10 +26,10 @@ public final class FileDescriptors {
     ///
     /// @throws ChannelException if it would take one of the last descriptors, which data files need. The kernel
     ///     always assigns the lowest free one
-    public static Channel newSocket() {
+    public static Channel newOutgoingSocket() {
         Channel socket = Epoll.isAvailable() ? new EpollSocketChannel() : new NioSocketChannel();
         if (socket instanceof UnixChannel unix
-                && unix.fd().intValue() >= OPEN_FILES_MAX - Math.min(RESERVED_FOR_FILES, OPEN_FILES_MAX / 8)) {
+                && unix.fd().intValue() >= OPEN_FILES_MAX - Math.min(DESCRIPTORS_KEPT_FOR_FILES, OPEN_FILES_MAX / 8)) {
             socket.unsafe().closeForcibly(); // it has no event loop yet
             throw new ChannelException("Too many open files");
         }

@@ -25,20 +25,20 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
         /// Returns false if there is no memory for the handshake.
         ///
         /// @param receivedBytes all bytes since the start of the connection
-        boolean tryGrowTo(int receivedBytes);
+        boolean tryChargeForReceived(int receivedBytes);
 
         /// Called at the end of the handshake or of its connection.
         default void release() {}
     }
 
-    private final int bytesMax;
-    private final Charge charge;
+    private final int handshakeBytesMax;
+    private final Charge heapCharge;
     private final PlainHandshakeCheck plainHandshakeCheck = new PlainHandshakeCheck();
     private int receivedBytes;
 
-    public HandshakeLimit(int bytesMax, Charge charge) {
-        this.bytesMax = bytesMax;
-        this.charge = charge;
+    public HandshakeLimit(int handshakeBytesMax, Charge heapCharge) {
+        this.handshakeBytesMax = handshakeBytesMax;
+        this.heapCharge = heapCharge;
     }
 
     /// The limit for a connection to another server.
@@ -49,51 +49,51 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) {
         var received = (ByteBuf) message;
-        int bytes = Math.min(bytesMax - receivedBytes, received.readableBytes());
-        receivedBytes += bytes;
+        int acceptedBytes = Math.min(handshakeBytesMax - receivedBytes, received.readableBytes());
+        receivedBytes += acceptedBytes;
         try {
-            plainHandshakeCheck.check(received.nioBuffer(received.readerIndex(), bytes));
+            plainHandshakeCheck.check(received.nioBuffer(received.readerIndex(), acceptedBytes));
         } catch (SSLHandshakeException refused) {
             received.release();
-            refuse(context, refused);
+            failAndClose(context, refused);
             return;
         }
-        context.fireChannelRead(received.readBytes(bytes));
-        var encryption = context.pipeline().get(SslHandler.class);
-        if (encryption != null && encryption.handshakeFuture().isSuccess() && received.isReadable()) {
+        context.fireChannelRead(received.readBytes(acceptedBytes));
+        var sslHandler = context.pipeline().get(SslHandler.class);
+        if (sslHandler != null && sslHandler.handshakeFuture().isSuccess() && received.isReadable()) {
             context.fireChannelRead(received);
         } else {
             received.release();
         }
-        if (encryption == null || context.isRemoved()) {
+        if (sslHandler == null || context.isRemoved()) {
             return; // the connection is closed
         }
-        if (encryption.handshakeFuture().isSuccess()) {
+        if (sslHandler.handshakeFuture().isSuccess()) {
             context.pipeline().remove(this);
-        } else if (encryption.handshakeFuture().isDone()) {
+        } else if (sslHandler.handshakeFuture().isDone()) {
             context.close();
             freeTlsEngine(context.channel());
         } else {
             try {
-                checkLimitAndCharge(receivedBytes, bytesMax, charge);
+                checkLimitAndCharge(receivedBytes, handshakeBytesMax, heapCharge);
             } catch (IOException refused) {
-                refuse(context, refused);
+                failAndClose(context, refused);
             }
         }
     }
 
-    private static void refuse(ChannelHandlerContext context, IOException reason) {
+    private static void failAndClose(ChannelHandlerContext context, IOException reason) {
         context.fireExceptionCaught(reason);
         context.close();
         freeTlsEngine(context.channel());
     }
 
     /// Throws if a handshake that needs more bytes must end.
-    static void checkLimitAndCharge(int receivedBytes, int bytesMax, Charge charge) throws IOException {
+    static void checkLimitAndCharge(int receivedBytes, int bytesMax, Charge heapCharge) throws IOException {
         if (receivedBytes >= bytesMax) {
             throw new SSLHandshakeException("the handshake exceeds " + bytesMax + " bytes");
         }
-        if (!charge.tryGrowTo(receivedBytes)) {
+        if (!heapCharge.tryChargeForReceived(receivedBytes)) {
             throw new IOException("no memory for a TLS handshake of " + receivedBytes + " bytes");
         }
     }
@@ -102,15 +102,15 @@ public final class HandshakeLimit extends ChannelInboundHandlerAdapter {
     ///
     /// Netty does that only after the loop has read from all other connections, whose engines may grow, too.
     public static void freeTlsEngine(Channel closedChannel) {
-        var encryption = closedChannel.pipeline().get(SslHandler.class);
-        if (encryption != null && !closedChannel.isOpen()) {
-            closedChannel.pipeline().replace(encryption, null, new Discard());
+        var sslHandler = closedChannel.pipeline().get(SslHandler.class);
+        if (sslHandler != null && !closedChannel.isOpen()) {
+            closedChannel.pipeline().replace(sslHandler, null, new Discard());
         }
     }
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        charge.release();
+        heapCharge.release();
     }
 
     /// A removed decoder passes on the bytes that it has not decoded. They must not be taken for decrypted ones.

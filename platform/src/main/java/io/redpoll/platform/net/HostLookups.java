@@ -47,7 +47,7 @@ public final class HostLookups {
     public static final long STARTUP_LOOKUPS_NS_MAX = TimeUnit.SECONDS.toNanos(10);
 
     /// For callers that have no timeout of their own.
-    private static final int WAIT_MS_MAX = 60_000;
+    private static final int DEFAULT_TIMEOUT_MS = 60_000;
 
     /// For IPv4 and for IPv6. A name can have thousands of addresses, and each channel keeps its own list.
     private static final int ADDRESSES_PER_IP_FAMILY_MAX = 8;
@@ -55,10 +55,10 @@ public final class HostLookups {
     private static final int CACHED_NAMES_MAX = 256;
 
     /// Short, so that a host that comes back with another address is found soon.
-    private static final int CACHE_SECONDS = 2;
+    private static final int CACHE_TTL_SECONDS = 2;
 
     /// More than the nodes of a sentinel with the default heap.
-    private static final int KNOWN_NAMES_MAX = 2048;
+    private static final int LAST_KNOWN_ADDRESSES_MAX = 2048;
 
     /// The system's resolver.
     @FunctionalInterface
@@ -73,16 +73,16 @@ public final class HostLookups {
     /// Replaces the cache of the JDK, which has no limit.
     private final Cache<String, List<InetAddress>> addressCache = CacheBuilder.newBuilder()
             .maximumSize(CACHED_NAMES_MAX)
-            .expireAfterWrite(Duration.ofSeconds(CACHE_SECONDS))
+            .expireAfterWrite(Duration.ofSeconds(CACHE_TTL_SECONDS))
             .build();
 
     /// The first address of each name whose last lookup has succeeded.
     private final Cache<String, InetAddress> lastKnownAddresses =
-            CacheBuilder.newBuilder().maximumSize(KNOWN_NAMES_MAX).build();
+            CacheBuilder.newBuilder().maximumSize(LAST_KNOWN_ADDRESSES_MAX).build();
 
     /// The callers that wait for each name that is queued or being looked up.
     @GuardedBy("this")
-    private final Map<String, List<CompletableFuture<List<InetAddress>>>> callersByName = new HashMap<>();
+    private final Map<String, List<CompletableFuture<List<InetAddress>>>> pendingResultsByName = new HashMap<>();
 
     @GuardedBy("this")
     private final SequencedSet<String> queuedNames = new LinkedHashSet<>();
@@ -103,11 +103,11 @@ public final class HostLookups {
 
     /// Waits for the addresses of a host; there is at least one.
     public List<InetAddress> resolve(String host) throws IOException {
-        return awaitAddresses(host, WAIT_MS_MAX);
+        return awaitAddresses(host, DEFAULT_TIMEOUT_MS);
     }
 
     private List<InetAddress> awaitAddresses(String host, int timeoutMs) throws IOException {
-        var result = lookUp(host);
+        var result = resolveAsync(host);
         try {
             return result.get(timeoutMs, TimeUnit.MILLISECONDS);
         } catch (ExecutionException failed) {
@@ -123,20 +123,20 @@ public final class HostLookups {
     }
 
     /// Returns at once. A caller that no longer needs the addresses must cancel the result.
-    public CompletableFuture<List<InetAddress>> lookUp(String host) {
+    public CompletableFuture<List<InetAddress>> resolveAsync(String host) {
         if (host.isEmpty()) { // the JDK would return the loopback address
             return CompletableFuture.failedFuture(new UnknownHostException("the host is empty"));
         }
         try {
             return CompletableFuture.completedFuture(List.of(InetAddress.ofLiteral(host)));
         } catch (IllegalArgumentException isName) {
-            var known = lastKnownAddresses.getIfPresent(host);
-            if (known != null && refreshLaterIfBusy(host)) {
-                return CompletableFuture.completedFuture(List.of(known));
+            var lastKnownAddress = lastKnownAddresses.getIfPresent(host);
+            if (lastKnownAddress != null && queueRefreshIfBusy(host)) {
+                return CompletableFuture.completedFuture(List.of(lastKnownAddress));
             }
             var result = new CompletableFuture<List<InetAddress>>();
-            var _ = result.whenComplete((_, _) -> removeFinishedCallers(host));
-            if (addCaller(host, result)) {
+            var _ = result.whenComplete((_, _) -> removeCompletedResults(host));
+            if (enqueueAndTryClaimThread(host, result)) {
                 lookupExecutor.execute(this::lookUpQueuedNames);
             }
             return result;
@@ -144,36 +144,36 @@ public final class HostLookups {
     }
 
     /// Returns false if a thread is free.
-    private synchronized boolean refreshLaterIfBusy(String name) {
+    private synchronized boolean queueRefreshIfBusy(String name) {
         boolean isBusy = runningLookupCount == runningLookupsMax;
-        if (isBusy && !callersByName.containsKey(name)) {
-            callersByName.put(name, new ArrayList<>());
+        if (isBusy && !pendingResultsByName.containsKey(name)) {
+            pendingResultsByName.put(name, new ArrayList<>());
             queuedNames.add(name);
         }
         return isBusy;
     }
 
     /// Returns true if another thread must be started.
-    private synchronized boolean addCaller(String name, CompletableFuture<List<InetAddress>> result) {
-        boolean isNew = !callersByName.containsKey(name);
-        callersByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(result);
-        if (isNew) {
+    private synchronized boolean enqueueAndTryClaimThread(String name, CompletableFuture<List<InetAddress>> result) {
+        boolean isNewName = !pendingResultsByName.containsKey(name);
+        pendingResultsByName.computeIfAbsent(name, _ -> new ArrayList<>()).add(result);
+        if (isNewName) {
             queuedNames.add(name);
         }
-        if (!isNew || runningLookupCount == runningLookupsMax) {
+        if (!isNewName || runningLookupCount == runningLookupsMax) {
             return false;
         }
         runningLookupCount++;
         return true;
     }
 
-    private synchronized void removeFinishedCallers(String name) {
-        var waiting = callersByName.get(name);
-        if (waiting != null
-                && waiting.removeIf(CompletableFuture::isDone)
-                && waiting.isEmpty()
+    private synchronized void removeCompletedResults(String name) {
+        var pendingResults = pendingResultsByName.get(name);
+        if (pendingResults != null
+                && pendingResults.removeIf(CompletableFuture::isDone)
+                && pendingResults.isEmpty()
                 && queuedNames.remove(name)) {
-            callersByName.remove(name);
+            pendingResultsByName.remove(name);
         }
     }
 
@@ -182,10 +182,10 @@ public final class HostLookups {
             try {
                 var addresses = addressesOf(name);
                 lastKnownAddresses.put(name, addresses.getFirst());
-                takeCallers(name).forEach(result -> result.complete(addresses));
+                takePendingResults(name).forEach(result -> result.complete(addresses));
             } catch (UnknownHostException | RuntimeException failed) {
                 lastKnownAddresses.invalidate(name);
-                takeCallers(name).forEach(result -> result.completeExceptionally(failed));
+                takePendingResults(name).forEach(result -> result.completeExceptionally(failed));
             }
         }
     }
@@ -213,8 +213,8 @@ public final class HostLookups {
         return queuedNames.removeFirst();
     }
 
-    private synchronized List<CompletableFuture<List<InetAddress>>> takeCallers(String name) {
-        var waiting = callersByName.remove(name);
-        return waiting == null ? List.of() : waiting;
+    private synchronized List<CompletableFuture<List<InetAddress>>> takePendingResults(String name) {
+        var pendingResults = pendingResultsByName.remove(name);
+        return pendingResults == null ? List.of() : pendingResults;
     }
 }

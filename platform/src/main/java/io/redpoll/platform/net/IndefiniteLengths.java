@@ -7,24 +7,24 @@ package io.redpoll.platform.net;
 /// DER forbids them. Each begins with a constructed tag and `80`, and ends with `00 00`. Real data can have many of
 /// the first pair, in keys, or many of the second, in addresses and padding, but not many of both.
 public final class IndefiniteLengths {
-    public static final int COUNT_MAX = 32;
+    public static final int INDEFINITE_LENGTHS_MAX = 32;
 
     private static final int CONSTRUCTED_BIT = 0x20;
     private static final byte INDEFINITE_LENGTH = (byte) 0x80;
 
     /// Begins neither pair.
-    private static final byte NEUTRAL_BYTE = 1;
+    private static final byte NON_MARKER_BYTE = 1;
 
-    private byte previousByte = NEUTRAL_BYTE;
+    private byte previousByte = NON_MARKER_BYTE;
     private int startMarkerCount;
     private int endMarkerCount;
 
     /// Adds the next byte, and returns whether there may be too many such elements now.
-    public boolean addAndCheckIfTooMany(byte next) {
-        boolean isEnd = previousByte == 0 && next == 0;
-        startMarkerCount += (previousByte & CONSTRUCTED_BIT) != 0 && next == INDEFINITE_LENGTH ? 1 : 0;
-        endMarkerCount += isEnd ? 1 : 0;
-        previousByte = isEnd ? NEUTRAL_BYTE : next;
-        return Math.min(startMarkerCount, endMarkerCount) > COUNT_MAX;
+    public boolean addAndCheckIfTooMany(byte nextByte) {
+        boolean isEndMarker = previousByte == 0 && nextByte == 0;
+        startMarkerCount += (previousByte & CONSTRUCTED_BIT) != 0 && nextByte == INDEFINITE_LENGTH ? 1 : 0;
+        endMarkerCount += isEndMarker ? 1 : 0;
+        previousByte = isEndMarker ? NON_MARKER_BYTE : nextByte;
+        return Math.min(startMarkerCount, endMarkerCount) > INDEFINITE_LENGTHS_MAX;
     }
 }

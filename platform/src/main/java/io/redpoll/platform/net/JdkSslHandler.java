@@ -18,7 +18,7 @@ public final class JdkSslHandler extends SslHandler {
     public static final int NO_RESUMPTION_PORT = -1;
 
     /// The largest record that TLS allows (RFC 5246, section 6.2.3). Netty would wait for one of up to 64 KiB.
-    static final int RECORD_BYTES_MAX = PlainHandshakeCheck.HEADER_BYTES + (16 << 10) + (2 << 10);
+    static final int TLS_RECORD_BYTES_MAX = PlainHandshakeCheck.RECORD_HEADER_BYTES + (16 << 10) + (2 << 10);
 
     private final DataWatch plaintextDetector = new DataWatch();
     private final PostHandshakeLimit postHandshakeLimit;
@@ -43,7 +43,7 @@ public final class JdkSslHandler extends SslHandler {
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) throws Exception {
         if (message instanceof ByteBuf data) {
-            postHandshakeLimit.addTraffic(data.readableBytes());
+            postHandshakeLimit.countApplicationData(data.readableBytes());
         }
         super.write(context, message, promise);
     }
@@ -60,30 +60,31 @@ public final class JdkSslHandler extends SslHandler {
     @Override
     public void channelRead(ChannelHandlerContext context, Object message) throws Exception {
         super.channelRead(context, message);
-        var rest = internalBuffer();
-        int bytes = rest.readableBytes();
-        if (bytes == 0) {
+        var undecodedInput = internalBuffer();
+        int undecodedBytes = undecodedInput.readableBytes();
+        if (undecodedBytes == 0) {
             return;
         }
-        if (bytes > RECORD_BYTES_MAX || engine().isInboundDone()) {
+        if (undecodedBytes > TLS_RECORD_BYTES_MAX || engine().isInboundDone()) {
             closeSocket(context);
-        } else if (rest.capacity() > bytes) {
-            super.channelRead(context, context.alloc().buffer(bytes).writeBytes(rest));
+        } else if (undecodedInput.capacity() > undecodedBytes) {
+            super.channelRead(context, context.alloc().buffer(undecodedBytes).writeBytes(undecodedInput));
         }
     }
 
     /// With the JDK's engine, each call decodes at most one record.
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) throws SSLException {
-        boolean isEstablished = handshakeFuture().isDone();
-        int start = in.readerIndex();
-        plaintextDetector.hasData = false;
+        boolean wasHandshakeDone = handshakeFuture().isDone();
+        int startReaderIndex = in.readerIndex();
+        plaintextDetector.hasSeenPlaintext = false;
         super.decode(context, in, out);
         try {
-            if (isEstablished) {
-                postHandshakeLimit.addRecord(in.readerIndex() - start, plaintextDetector.hasData);
+            if (wasHandshakeDone) {
+                postHandshakeLimit.countAndCheckRecord(
+                        in.readerIndex() - startReaderIndex, plaintextDetector.hasSeenPlaintext);
             } else if (handshakeFuture().isSuccess()) {
-                PostHandshakeLimit.checkLastHandshakeRecord(in.readerIndex() - start);
+                PostHandshakeLimit.checkLastHandshakeRecord(in.readerIndex() - startReaderIndex);
             }
         } catch (SSLException refused) {
             if (engine().getUseClientMode()) {
@@ -100,11 +101,11 @@ public final class JdkSslHandler extends SslHandler {
 
     /// Static, so that it does not keep the engine alive.
     private static final class DataWatch extends ChannelInboundHandlerAdapter {
-        boolean hasData;
+        boolean hasSeenPlaintext;
 
         @Override
         public void channelRead(ChannelHandlerContext context, Object data) {
-            hasData = true;
+            hasSeenPlaintext = true;
             context.fireChannelRead(data);
         }
     }

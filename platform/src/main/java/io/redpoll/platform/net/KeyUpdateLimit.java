@@ -10,24 +10,24 @@ import io.netty.channel.ChannelPromise;
 ///
 /// Sits between the socket and the handler for TLS, so it knows the answers only by their size.
 public final class KeyUpdateLimit extends ChannelOutboundHandlerAdapter {
-    private static final int RECORD_BYTES_MAX = 48;
+    private static final int KEY_UPDATE_RECORD_BYTES_MAX = 48;
     private static final int UNSENT_RECORDS_MAX = 64;
 
     private int unsentRecordCount;
 
     @Override
     public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
-        var queue = context.channel().unsafe().outboundBuffer(); // null if the channel is closed
-        if (queue == null
-                || queue.totalPendingWriteBytes() == 0
-                || !(message instanceof ByteBuf record)
-                || !record.isReadable()
-                || record.readableBytes() > RECORD_BYTES_MAX) {
+        var outboundBuffer = context.channel().unsafe().outboundBuffer(); // null if the channel is closed
+        if (outboundBuffer == null
+                || outboundBuffer.totalPendingWriteBytes() == 0
+                || !(message instanceof ByteBuf tlsRecord)
+                || !tlsRecord.isReadable()
+                || tlsRecord.readableBytes() > KEY_UPDATE_RECORD_BYTES_MAX) {
             context.write(message, promise);
             return;
         }
-        var copy = context.alloc().buffer(record.readableBytes()).writeBytes(record);
-        record.release();
+        var copy = context.alloc().buffer(tlsRecord.readableBytes()).writeBytes(tlsRecord);
+        tlsRecord.release();
         unsentRecordCount++;
         context.write(copy, promise.unvoid()).addListener(sent -> unsentRecordCount--);
         if (unsentRecordCount > UNSENT_RECORDS_MAX) {

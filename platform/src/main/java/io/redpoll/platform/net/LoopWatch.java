@@ -16,10 +16,10 @@ public final class LoopWatch {
     private static final long STALL_NS_MAX = TimeUnit.SECONDS.toNanos(30);
 
     /// [#longestStallNs()] covers the current period of this length and the previous one.
-    private static final long WINDOW_NS = TimeUnit.SECONDS.toNanos(30);
+    private static final long STALL_WINDOW_NS = TimeUnit.SECONDS.toNanos(30);
 
     private final MonotonicClock clock;
-    private final List<Loop> loops = new CopyOnWriteArrayList<>();
+    private final List<Loop> watchedLoops = new CopyOnWriteArrayList<>();
 
     @GuardedBy("this")
     private long windowStartNs;
@@ -37,38 +37,38 @@ public final class LoopWatch {
 
     /// Adds loops that are not checked yet, and forgets those that have ended.
     public void addLoops(Iterable<? extends Executor> executors) {
-        loops.removeIf(loop -> loop.executor instanceof ExecutorService service && service.isShutdown());
+        watchedLoops.removeIf(loop -> loop.executor instanceof ExecutorService service && service.isShutdown());
         for (Executor added : executors) {
-            if (loops.stream().noneMatch(loop -> loop.executor.equals(added))) {
-                loops.add(new Loop(added));
+            if (watchedLoops.stream().noneMatch(loop -> loop.executor.equals(added))) {
+                watchedLoops.add(new Loop(added));
             }
         }
     }
 
     /// Submits an empty task to each loop, unless its previous task is still waiting.
     public void submitProbes() {
-        loops.forEach(Loop::submitProbe);
+        watchedLoops.forEach(Loop::submitProbe);
     }
 
     /// Whether all loops are responsive: no task has been waiting for more than 30 s. Also submits new tasks.
-    public boolean isResponsive() {
-        boolean isResponsive = loops.stream().allMatch(loop -> loop.probeWaitNs() <= STALL_NS_MAX);
+    public boolean checkResponsiveAndProbe() {
+        boolean isResponsive = watchedLoops.stream().allMatch(loop -> loop.probeWaitNs() <= STALL_NS_MAX);
         submitProbes();
         return isResponsive;
     }
 
     /// The longest delay of a task in the last 30 to 60 seconds.
     public synchronized long longestStallNs() {
-        loops.forEach(loop -> recordStall(loop.probeWaitNs()));
+        watchedLoops.forEach(loop -> recordStall(loop.probeWaitNs()));
         return Math.max(currentWindowStallNs, previousWindowStallNs);
     }
 
     private synchronized void recordStall(long stallNs) {
-        long elapsedWindows = (clock.nowNs() - windowStartNs) / WINDOW_NS;
+        long elapsedWindows = (clock.nowNs() - windowStartNs) / STALL_WINDOW_NS;
         if (elapsedWindows > 0) {
             previousWindowStallNs = elapsedWindows == 1 ? currentWindowStallNs : 0;
             currentWindowStallNs = 0;
-            windowStartNs += elapsedWindows * WINDOW_NS;
+            windowStartNs += elapsedWindows * STALL_WINDOW_NS;
         }
         currentWindowStallNs = Math.max(currentWindowStallNs, stallNs);
     }

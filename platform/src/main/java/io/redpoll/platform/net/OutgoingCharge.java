@@ -17,7 +17,7 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
     static final int UNCHARGED_BYTES_MAX = 8 << 10;
 
     /// So many incomplete handshakes need no room in the heap. More than a sentinel has with strangers.
-    static final int HEAP_EXEMPT_HANDSHAKES_MAX = 8;
+    static final int HANDSHAKES_BEFORE_HEAP_CHECK = 8;
 
     private static final long TYPICAL_HANDSHAKE_HEAP_BYTES =
             (long) HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE * UNCHARGED_BYTES_MAX;
@@ -26,12 +26,12 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
     static final long TOTAL_HEAP_BYTES_MAX =
             Math.max(12 << 20, Runtime.getRuntime().maxMemory() / 16);
 
-    private static final AtomicInteger HANDSHAKE_COUNT = new AtomicInteger();
-    private static final AtomicLong USED_BYTES = new AtomicLong();
+    private static final AtomicInteger HANDSHAKES_IN_PROGRESS = new AtomicInteger();
+    private static final AtomicLong TOTAL_CHARGED_HEAP_BYTES = new AtomicLong();
 
     private final BooleanSupplier hasHeapRoom;
-    private boolean isInHandshakeCount;
-    private long chargedBytes;
+    private boolean isCountedAsInProgress;
+    private long chargedHeapBytes;
 
     OutgoingCharge() {
         this(OutgoingCharge::hasHeapForHandshake);
@@ -48,10 +48,12 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
     }
 
     @Override
-    public boolean tryGrowTo(int receivedBytes) {
-        int count = isInHandshakeCount ? HANDSHAKE_COUNT.get() : HANDSHAKE_COUNT.incrementAndGet();
-        isInHandshakeCount = true;
-        if ((count <= HEAP_EXEMPT_HANDSHAKES_MAX || hasHeapRoom.getAsBoolean()) && tryCharge(receivedBytes)) {
+    public boolean tryChargeForReceived(int receivedBytes) {
+        int handshakesInProgress =
+                isCountedAsInProgress ? HANDSHAKES_IN_PROGRESS.get() : HANDSHAKES_IN_PROGRESS.incrementAndGet();
+        isCountedAsInProgress = true;
+        if ((handshakesInProgress <= HANDSHAKES_BEFORE_HEAP_CHECK || hasHeapRoom.getAsBoolean())
+                && tryCharge(receivedBytes)) {
             return true;
         }
         release();
@@ -60,22 +62,22 @@ final class OutgoingCharge implements HandshakeLimit.Charge {
 
     private boolean tryCharge(int receivedBytes) {
         long addedBytes = (long) HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE * (receivedBytes - UNCHARGED_BYTES_MAX)
-                - chargedBytes;
+                - chargedHeapBytes;
         if (addedBytes <= 0) {
             return true;
         }
-        chargedBytes += addedBytes;
-        long usedBytes = USED_BYTES.addAndGet(addedBytes);
-        return usedBytes <= TOTAL_HEAP_BYTES_MAX && MeasuredHeap.allowsGrowth(usedBytes, addedBytes);
+        chargedHeapBytes += addedBytes;
+        long totalChargedBytes = TOTAL_CHARGED_HEAP_BYTES.addAndGet(addedBytes);
+        return totalChargedBytes <= TOTAL_HEAP_BYTES_MAX && MeasuredHeap.allowsGrowth(totalChargedBytes, addedBytes);
     }
 
     @Override
     public void release() {
-        USED_BYTES.addAndGet(-chargedBytes);
-        chargedBytes = 0;
-        if (isInHandshakeCount) {
-            HANDSHAKE_COUNT.decrementAndGet();
-            isInHandshakeCount = false;
+        TOTAL_CHARGED_HEAP_BYTES.addAndGet(-chargedHeapBytes);
+        chargedHeapBytes = 0;
+        if (isCountedAsInProgress) {
+            HANDSHAKES_IN_PROGRESS.decrementAndGet();
+            isCountedAsInProgress = false;
         }
     }
 }

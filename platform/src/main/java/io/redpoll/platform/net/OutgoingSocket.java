@@ -1,7 +1,7 @@
 package io.redpoll.platform.net;
 
-import static io.redpoll.platform.net.PlainHandshakeCheck.HEADER_BYTES;
-import static io.redpoll.platform.net.PlainHandshakeCheck.LENGTH_OFFSET;
+import static io.redpoll.platform.net.PlainHandshakeCheck.RECORD_HEADER_BYTES;
+import static io.redpoll.platform.net.PlainHandshakeCheck.RECORD_LENGTH_OFFSET;
 
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.handler.ssl.JdkSslContext;
@@ -26,14 +26,14 @@ public final class OutgoingSocket extends Socket {
     /// The heap is checked whenever the records grow by this much, because a check may collect garbage.
     private static final int HEAP_CHECK_STEP_BYTES = 2 << 10;
 
-    private final OutgoingCharge handshakeCharge = new OutgoingCharge();
+    private final OutgoingCharge handshakeHeapCharge = new OutgoingCharge();
     private volatile boolean isInHandshake;
     private volatile boolean isEncrypted;
 
     /// Whether the JDK has returned data from the last record that it has read.
-    private boolean lastRecordHasData;
+    private boolean lastRecordHasPlaintext;
 
-    private long encryptedBytes;
+    private long tlsBytesRead;
 
     /// The data of a connection, with or without TLS. The timeout of the socket applies to `in`.
     public record Streams(InputStream in, OutputStream out, OutgoingSocket socket) implements Closeable {
@@ -71,24 +71,25 @@ public final class OutgoingSocket extends Socket {
         isInHandshake = true;
         isEncrypted = true;
         try {
-            var encrypted = (SSLSocket) context.context().getSocketFactory().createSocket(this, host, port, true);
-            var configured = context.newEngine(ByteBufAllocator.DEFAULT); // Netty applies settings only to engines
-            encrypted.setEnabledProtocols(configured.getEnabledProtocols());
-            encrypted.setEnabledCipherSuites(configured.getEnabledCipherSuites());
-            encrypted.startHandshake();
+            var tlsSocket = (SSLSocket) context.context().getSocketFactory().createSocket(this, host, port, true);
+            var configuredEngine =
+                    context.newEngine(ByteBufAllocator.DEFAULT); // Netty applies settings only to engines
+            tlsSocket.setEnabledProtocols(configuredEngine.getEnabledProtocols());
+            tlsSocket.setEnabledCipherSuites(configuredEngine.getEnabledCipherSuites());
+            tlsSocket.startHandshake();
             PostHandshakeLimit.requireFreeHeap();
-            encrypted.setEnabledProtocols(new String[0]); // refuses a renegotiation
-            return new Streams(new Decrypted(encrypted.getInputStream()), encrypted.getOutputStream(), this);
+            tlsSocket.setEnabledProtocols(new String[0]); // refuses a renegotiation
+            return new Streams(new Decrypted(tlsSocket.getInputStream()), tlsSocket.getOutputStream(), this);
         } finally {
             isInHandshake = false;
-            handshakeCharge.release();
+            handshakeHeapCharge.release();
         }
     }
 
     /// The size of the TLS records that were read after the handshake, with their padding; 0 without TLS. For the
     /// thread that reads.
-    public long encryptedBytes() {
-        return encryptedBytes;
+    public long tlsBytesRead() {
+        return tlsBytesRead;
     }
 
     /// Hides the port from the JDK's TLS: see [JdkSslHandler#NO_RESUMPTION_PORT].
@@ -103,8 +104,8 @@ public final class OutgoingSocket extends Socket {
     }
 
     private static int readByte(InputStream in) throws IOException {
-        var one = new byte[1];
-        return in.read(one, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(one[0]);
+        var oneByte = new byte[1];
+        return in.read(oneByte, 0, 1) < 0 ? -1 : Byte.toUnsignedInt(oneByte[0]);
     }
 
     /// The bytes that the JDK reads, one record after the other.
@@ -114,11 +115,11 @@ public final class OutgoingSocket extends Socket {
         private final InputStream socketInput;
         private final PostHandshakeLimit postHandshakeLimit =
                 new PostHandshakeLimit(PostHandshakeLimit.FROM_SERVER_BYTES_MAX);
-        private final ByteBuffer header = ByteBuffer.allocate(HEADER_BYTES);
+        private final ByteBuffer tlsRecordHeader = ByteBuffer.allocate(RECORD_HEADER_BYTES);
         private final PlainHandshakeCheck plainHandshakeCheck = new PlainHandshakeCheck();
-        private int handshakeBytes;
-        private int recordBytes;
-        private int heapCheckedRecordBytes = HEAP_CHECK_STEP_BYTES;
+        private int handshakeBytesRead;
+        private int recordBytesRead;
+        private int heapCheckThresholdBytes = HEAP_CHECK_STEP_BYTES;
 
         Records(InputStream socketInput) {
             this.socketInput = socketInput;
@@ -136,49 +137,50 @@ public final class OutgoingSocket extends Socket {
 
         /// Charges bytes before the JDK parses them, because many threads may do that at once.
         private int readHandshake(byte[] bytes, int offset, int length) throws IOException {
-            int count = socketInput.read(bytes, offset, length);
-            handshakeBytes += Math.max(count, 0);
-            HandshakeLimit.checkLimitAndCharge(handshakeBytes, OutgoingCharge.HANDSHAKE_BYTES_MAX, handshakeCharge);
-            plainHandshakeCheck.check(ByteBuffer.wrap(bytes, offset, Math.max(count, 0)));
-            return count;
+            int bytesRead = socketInput.read(bytes, offset, length);
+            handshakeBytesRead += Math.max(bytesRead, 0);
+            HandshakeLimit.checkLimitAndCharge(
+                    handshakeBytesRead, OutgoingCharge.HANDSHAKE_BYTES_MAX, handshakeHeapCharge);
+            plainHandshakeCheck.check(ByteBuffer.wrap(bytes, offset, Math.max(bytesRead, 0)));
+            return bytesRead;
         }
 
         /// Counts a record when the JDK asks for the next one. By then it has returned all data of the record.
         private int readRecord(byte[] bytes, int offset, int length) throws IOException {
-            if (missingBytes() == 0) {
-                postHandshakeLimit.addRecord(recordBytes, lastRecordHasData);
-                recordBytes = 0;
-                lastRecordHasData = false;
+            if (unreadRecordBytes() == 0) {
+                postHandshakeLimit.countAndCheckRecord(recordBytesRead, lastRecordHasPlaintext);
+                recordBytesRead = 0;
+                lastRecordHasPlaintext = false;
             }
-            int count = socketInput.read(bytes, offset, Math.min(length, missingBytes()));
-            if (count > 0) {
-                if (recordBytes < HEADER_BYTES) {
-                    header.put(recordBytes, bytes, offset, count);
+            int bytesRead = socketInput.read(bytes, offset, Math.min(length, unreadRecordBytes()));
+            if (bytesRead > 0) {
+                if (recordBytesRead < RECORD_HEADER_BYTES) {
+                    tlsRecordHeader.put(recordBytesRead, bytes, offset, bytesRead);
                 }
-                recordBytes += count;
-                encryptedBytes += count;
-                if (recordBytes == HEADER_BYTES) {
-                    checkRecordSize(HEADER_BYTES + missingBytes());
+                recordBytesRead += bytesRead;
+                tlsBytesRead += bytesRead;
+                if (recordBytesRead == RECORD_HEADER_BYTES) {
+                    checkRecordSize(RECORD_HEADER_BYTES + unreadRecordBytes());
                 }
             }
-            return count;
+            return bytesRead;
         }
 
         /// The JDK enlarges two buffers as soon as it has the header, and keeps them.
         private void checkRecordSize(int bytes) throws SSLException {
-            if (bytes > JdkSslHandler.RECORD_BYTES_MAX) {
-                throw new SSLException("a TLS record has more than " + JdkSslHandler.RECORD_BYTES_MAX + " bytes");
+            if (bytes > JdkSslHandler.TLS_RECORD_BYTES_MAX) {
+                throw new SSLException("a TLS record has more than " + JdkSslHandler.TLS_RECORD_BYTES_MAX + " bytes");
             }
-            if (bytes > heapCheckedRecordBytes) {
-                heapCheckedRecordBytes = bytes + HEAP_CHECK_STEP_BYTES;
+            if (bytes > heapCheckThresholdBytes) {
+                heapCheckThresholdBytes = bytes + HEAP_CHECK_STEP_BYTES;
                 PostHandshakeLimit.requireFreeHeap();
             }
         }
 
         /// The rest of the header, or else of the record.
-        private int missingBytes() {
-            int bodyBytes = recordBytes < HEADER_BYTES ? 0 : header.getChar(LENGTH_OFFSET);
-            return HEADER_BYTES + bodyBytes - recordBytes;
+        private int unreadRecordBytes() {
+            int bodyBytes = recordBytesRead < RECORD_HEADER_BYTES ? 0 : tlsRecordHeader.getChar(RECORD_LENGTH_OFFSET);
+            return RECORD_HEADER_BYTES + bodyBytes - recordBytesRead;
         }
     }
 
@@ -197,9 +199,9 @@ public final class OutgoingSocket extends Socket {
 
         @Override
         public int read(byte[] bytes, int offset, int length) throws IOException {
-            int count = decryptedInput.read(bytes, offset, length);
-            lastRecordHasData |= count > 0;
-            return count;
+            int bytesRead = decryptedInput.read(bytes, offset, length);
+            lastRecordHasPlaintext |= bytesRead > 0;
+            return bytesRead;
         }
 
         @Override

@@ -7,46 +7,46 @@ import javax.net.ssl.SSLHandshakeException;
 /// of authorities, and with a [HelloCheck]. Used by one thread at a time.
 final class PlainHandshakeCheck {
     /// A TLS record starts with its type (1 byte), the version (2), and the length of the rest (2).
-    static final int HEADER_BYTES = 5;
+    static final int RECORD_HEADER_BYTES = 5;
 
-    static final int LENGTH_OFFSET = 3;
+    static final int RECORD_LENGTH_OFFSET = 3;
 
     private static final byte HANDSHAKE_RECORD_TYPE = 22;
 
-    private final IndefiniteLengths indefiniteLengths = new IndefiniteLengths();
+    private final IndefiniteLengths indefiniteLengthCheck = new IndefiniteLengths();
     private final HelloCheck helloCheck = new HelloCheck();
-    private final ByteBuffer recordHeader = ByteBuffer.allocate(HEADER_BYTES);
+    private final ByteBuffer recordHeader = ByteBuffer.allocate(RECORD_HEADER_BYTES);
     private int recordBytesLeft;
 
     /// Checks the next bytes of the connection, and consumes them.
     void check(ByteBuffer received) throws SSLHandshakeException {
         while (received.hasRemaining()) {
-            byte next = received.get();
+            byte nextByte = received.get();
             if (recordBytesLeft == 0) {
-                addToHeader(next);
+                addToHeader(nextByte);
                 continue;
             }
             recordBytesLeft--;
             if (recordHeader.get(0) == HANDSHAKE_RECORD_TYPE) {
-                checkMessageByte(next);
+                checkMessageByte(nextByte);
             }
         }
     }
 
-    private void checkMessageByte(byte next) throws SSLHandshakeException {
-        if (indefiniteLengths.addAndCheckIfTooMany(next)) {
+    private void checkMessageByte(byte nextByte) throws SSLHandshakeException {
+        if (indefiniteLengthCheck.addAndCheckIfTooMany(nextByte)) {
             throw new SSLHandshakeException("the handshake has names that are not DER");
         }
-        helloCheck.checkNextByte(next);
+        helloCheck.checkNextByte(nextByte);
     }
 
-    private void addToHeader(byte next) throws SSLHandshakeException {
+    private void addToHeader(byte nextByte) throws SSLHandshakeException {
         // TLS libraries accept a ClientHello in that format, after which no check would find the start of a record.
-        if (recordHeader.position() == 0 && next < 0) {
+        if (recordHeader.position() == 0 && nextByte < 0) {
             throw new SSLHandshakeException("the handshake has a record of SSL 2");
         }
-        if (!recordHeader.put(next).hasRemaining()) {
-            recordBytesLeft = recordHeader.clear().getChar(LENGTH_OFFSET);
+        if (!recordHeader.put(nextByte).hasRemaining()) {
+            recordBytesLeft = recordHeader.clear().getChar(RECORD_LENGTH_OFFSET);
         }
     }
 }

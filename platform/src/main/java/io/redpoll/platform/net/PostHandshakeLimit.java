@@ -16,36 +16,36 @@ final class PostHandshakeLimit {
 
     /// The limit grows by one byte for this much traffic. A real peer changes its keys after 2^24 records at the
     /// earliest (RFC 8446, section 5.5). These have at least 368 MiB, and the request has 27 to 43 bytes.
-    static final int TRAFFIC_BYTES_PER_ALLOWED_BYTE = 8 << 20;
+    static final int DATA_BYTES_PER_CONTROL_BYTE = 8 << 20;
 
     /// More than a record with nothing but a Finished.
     private static final int FINISHED_RECORD_BYTES_MAX = 256;
 
-    private final int bytesMax;
-    private long trafficBytes;
-    private long bytesWithoutData;
+    private final int controlRecordBytesMax;
+    private long applicationDataBytes;
+    private long controlRecordBytes;
 
-    PostHandshakeLimit(int bytesMax) {
-        this.bytesMax = bytesMax;
+    PostHandshakeLimit(int controlRecordBytesMax) {
+        this.controlRecordBytesMax = controlRecordBytesMax;
     }
 
     /// Counts data that was sent or received.
-    void addTraffic(int bytes) {
-        trafficBytes += bytes;
+    void countApplicationData(int bytes) {
+        applicationDataBytes += bytes;
     }
 
     /// Counts a record that the JDK has processed.
     ///
     /// @throws SSLException if the connection must be closed
-    void addRecord(int bytes, boolean hasData) throws SSLException {
-        if (hasData) {
-            addTraffic(bytes);
+    void countAndCheckRecord(int bytes, boolean hasApplicationData) throws SSLException {
+        if (hasApplicationData) {
+            countApplicationData(bytes);
             return;
         }
-        bytesWithoutData += bytes;
-        long excessBytes = bytesWithoutData - trafficBytes / TRAFFIC_BYTES_PER_ALLOWED_BYTE;
-        if (excessBytes > bytesMax) {
-            throw new SSLException("the TLS messages after the handshake exceed " + bytesMax + " bytes");
+        controlRecordBytes += bytes;
+        long excessBytes = controlRecordBytes - applicationDataBytes / DATA_BYTES_PER_CONTROL_BYTE;
+        if (excessBytes > controlRecordBytesMax) {
+            throw new SSLException("the TLS messages after the handshake exceed " + controlRecordBytesMax + " bytes");
         }
         requireFreeHeap();
     }

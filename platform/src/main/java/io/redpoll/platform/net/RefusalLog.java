@@ -15,9 +15,9 @@ public final class RefusalLog {
     private static final Logger LOG = Logger.getLogger(RefusalLog.class.getName());
 
     /// The most addresses that are counted separately; further ones are counted together.
-    private static final int ADDRESSES_MAX = 1_000;
+    private static final int TRACKED_ADDRESSES_MAX = 1_000;
 
-    private static final String OTHER_ADDRESSES = "other addresses";
+    private static final String OTHER_ADDRESSES_LABEL = "other addresses";
 
     private final Executor oneMinuteDelayExecutor;
 
@@ -38,8 +38,9 @@ public final class RefusalLog {
     public void recordRefusal(String address, String reason) {
         String countedAddress;
         synchronized (unreported) {
-            countedAddress =
-                    unreported.size() < ADDRESSES_MAX || unreported.containsKey(address) ? address : OTHER_ADDRESSES;
+            countedAddress = unreported.size() < TRACKED_ADDRESSES_MAX || unreported.containsKey(address)
+                    ? address
+                    : OTHER_ADDRESSES_LABEL;
             if (unreported.computeIfPresent(countedAddress, (known, count) -> count + 1) != null) {
                 return;
             }

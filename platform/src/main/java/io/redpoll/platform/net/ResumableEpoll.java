@@ -13,74 +13,74 @@ import io.netty.util.concurrent.ThreadAwareExecutor;
 /// add it again. That closes a half-closed connection as soon as it must read or write after a pause.
 ///
 /// Here such a socket stays registered as edge-triggered, so that an error is reported only once.
-record ResumableEpoll(IoHandlerFactory epoll) implements IoHandlerFactory {
+record ResumableEpoll(IoHandlerFactory delegate) implements IoHandlerFactory {
     @Override
     public IoHandler newHandler(ThreadAwareExecutor executor) {
-        return new Handler(epoll.newHandler(executor));
+        return new Handler(delegate.newHandler(executor));
     }
 
     @Override
     public boolean isChangingThreadSupported() {
-        return epoll.isChangingThreadSupported();
+        return delegate.isChangingThreadSupported();
     }
 
-    private record Handler(IoHandler epoll) implements IoHandler {
+    private record Handler(IoHandler delegate) implements IoHandler {
         @Override
         public IoRegistration register(IoHandle handle) throws Exception {
-            return new Registration(epoll.register(handle));
+            return new Registration(delegate.register(handle));
         }
 
         @Override
         public void initialize() {
-            epoll.initialize();
+            delegate.initialize();
         }
 
         @Override
         public int run(IoHandlerContext context) {
-            return epoll.run(context);
+            return delegate.run(context);
         }
 
         @Override
         public void wakeup() {
-            epoll.wakeup();
+            delegate.wakeup();
         }
 
         @Override
         public boolean isCompatible(Class<? extends IoHandle> type) {
-            return epoll.isCompatible(type);
+            return delegate.isCompatible(type);
         }
 
         @Override
         public void prepareToDestroy() {
-            epoll.prepareToDestroy();
+            delegate.prepareToDestroy();
         }
 
         @Override
         public void destroy() {
-            epoll.destroy();
+            delegate.destroy();
         }
     }
 
-    private record Registration(IoRegistration epoll) implements IoRegistration {
+    private record Registration(IoRegistration delegate) implements IoRegistration {
         @Override
         public long submit(IoOps events) {
-            return epoll.submit(events.equals(EpollIoOps.NONE) ? EpollIoOps.EPOLLET : events);
+            return delegate.submit(events.equals(EpollIoOps.NONE) ? EpollIoOps.EPOLLET : events);
         }
 
         @Override
         @SuppressWarnings("TypeParameterUnusedInFormals") // Netty's signature
         public <T> T attachment() {
-            return epoll.attachment();
+            return delegate.attachment();
         }
 
         @Override
         public boolean isValid() {
-            return epoll.isValid();
+            return delegate.isValid();
         }
 
         @Override
         public boolean cancel() {
-            return epoll.cancel();
+            return delegate.cancel();
         }
     }
 }

@@ -25,25 +25,25 @@ public final class SocketBuffers {
     private SocketBuffers() {}
 
     /// Their size; 0 if it is not known. Needs a system call.
-    static long usedBytes(Channel channel) {
+    static long kernelBufferBytes(Channel channel) {
         try {
-            var counters = channel.isOpen() ? channel.config().getOption(SO_MEMINFO) : null;
-            if (counters == null) {
+            var memInfo = channel.isOpen() ? channel.config().getOption(SO_MEMINFO) : null;
+            if (memInfo == null) {
                 return 0;
             }
-            counters.clear().order(ByteOrder.nativeOrder());
-            return (long) counters.getInt(MEMINFO_RECEIVED_OFFSET) + counters.getInt(MEMINFO_UNSENT_OFFSET);
+            memInfo.clear().order(ByteOrder.nativeOrder());
+            return (long) memInfo.getInt(MEMINFO_RECEIVED_OFFSET) + memInfo.getInt(MEMINFO_UNSENT_OFFSET);
         } catch (ChannelException closed) {
             return 0;
         }
     }
 
     /// The size of the buffers with bytes that the peer of a Unix socket has not read; 0 if it is not known.
-    public static int bytesUnreadByPeer(Socket unix) {
-        var counters = ByteBuffer.allocate(SO_MEMINFO.length()).order(ByteOrder.nativeOrder());
+    public static int bytesUnreadByPeer(Socket unixSocket) {
+        var memInfo = ByteBuffer.allocate(SO_MEMINFO.length()).order(ByteOrder.nativeOrder());
         try {
-            unix.getRawOpt(SO_MEMINFO.level(), SO_MEMINFO.optname(), counters);
-            return counters.getInt(MEMINFO_IN_TRANSIT_OFFSET);
+            unixSocket.getRawOpt(SO_MEMINFO.level(), SO_MEMINFO.optname(), memInfo);
+            return memInfo.getInt(MEMINFO_IN_TRANSIT_OFFSET);
         } catch (IOException unsupported) {
             return 0;
         }

@@ -13,18 +13,18 @@ import org.jspecify.annotations.Nullable;
 /// Second descriptors for the sockets of channels. Any thread can use one, even after its channel is closed.
 public final class SocketDuplicate {
     private static final Linker LINKER = Linker.nativeLinker();
-    private static final MethodHandle DUP =
+    private static final MethodHandle DUP_SYSCALL =
             LINKER.downcallHandle(LINKER.defaultLookup().findOrThrow("dup"), FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
     private SocketDuplicate() {}
 
     /// Null if the channel is closed, or no descriptor is free. The caller must [close][#close(Socket)] the result.
     public static @Nullable Socket of(UnixChannel channel) {
-        int descriptor = duplicate(channel.fd().intValue());
-        if (descriptor < 0) {
+        int duplicateDescriptor = duplicate(channel.fd().intValue());
+        if (duplicateDescriptor < 0) {
             return null;
         }
-        var duplicate = new Socket(descriptor);
+        var duplicate = new Socket(duplicateDescriptor);
         if (!channel.fd().isOpen()) {
             close(duplicate); // the channel's number may belong to another file by now
             return null;
@@ -42,7 +42,7 @@ public final class SocketDuplicate {
 
     private static int duplicate(int descriptor) {
         try {
-            return (int) DUP.invokeExact(descriptor);
+            return (int) DUP_SYSCALL.invokeExact(descriptor);
         } catch (Throwable failed) {
             throw new IllegalStateException("dup cannot be called", failed);
         }

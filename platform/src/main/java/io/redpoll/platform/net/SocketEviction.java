@@ -21,14 +21,16 @@ import java.util.logging.Logger;
 public final class SocketEviction {
     private static final Logger LOG = Logger.getLogger(SocketEviction.class.getName());
 
-    private static final AttributeKey<Boolean> TRUSTED = AttributeKey.valueOf(SocketEviction.class, "trusted");
-    private static final AttributeKey<Boolean> EVICTED = AttributeKey.valueOf(SocketEviction.class, "evicted");
+    private static final AttributeKey<Boolean> TRUSTED_ATTRIBUTE =
+            AttributeKey.valueOf(SocketEviction.class, "trusted");
+    private static final AttributeKey<Boolean> EVICTED_ATTRIBUTE =
+            AttributeKey.valueOf(SocketEviction.class, "evicted");
 
     /// The buffers that all clients keep.
-    private static final long ALL_CLIENTS_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 40;
+    private static final long CLIENT_BUFFERS_BYTES_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES / 40;
 
     /// The buffers that all trusted peers keep. A full resynchronization fills those of its socket all the time.
-    private static final long ALL_PEERS_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 12;
+    private static final long PEER_BUFFERS_BYTES_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES / 12;
 
     /// Limits the replies that the kernel keeps for a peer that is not trusted.
     private static final int UNTRUSTED_SEND_BUFFER_BYTES = 16 << 10;
@@ -43,28 +45,28 @@ public final class SocketEviction {
     private static final long SEND_BUFFER_BYTES_MAX = 4 << 20;
 
     private static final Set<EpollSocketChannel> WATCHED_SOCKETS = ConcurrentHashMap.newKeySet();
-    private static final AtomicBoolean IS_STARTED = new AtomicBoolean();
+    private static final AtomicBoolean IS_THREAD_STARTED = new AtomicBoolean();
 
-    private record Holder(EpollSocketChannel socket, long bytes) {}
+    private record Holder(EpollSocketChannel socket, long bufferBytes) {}
 
     private SocketEviction() {}
 
     /// Makes a TCP socket a candidate until it is closed. It needs no event loop yet. The first call starts a thread
     /// that checks the buffers, because the kernel also fills them while the process is idle.
     public static void watch(Channel socket) {
-        if (!MemoryCeiling.COUNTS_SOCKETS || !(socket instanceof EpollSocketChannel tcp)) {
+        if (!MemoryCeiling.COUNTS_SOCKET_BUFFERS || !(socket instanceof EpollSocketChannel tcp)) {
             return;
         }
         WATCHED_SOCKETS.add(tcp);
         socket.closeFuture().addListener(_ -> WATCHED_SOCKETS.remove(tcp));
-        if (!IS_STARTED.getAndSet(true)) {
+        if (!IS_THREAD_STARTED.getAndSet(true)) {
             Thread.ofPlatform().name("socket-eviction").daemon().start(SocketEviction::runEvictionLoop);
         }
     }
 
     /// Like [#watch], for a connection that this process opens to a peer.
     static void watchOutgoing(Channel socket) {
-        markPeer(socket, true);
+        trustOrLimitSendBuffer(socket, true);
         watch(socket);
     }
 
@@ -72,9 +74,9 @@ public final class SocketEviction {
         try {
             while (true) {
                 long roomBytes = MemoryCeiling.PROCESS.roomBytes();
-                boolean canFill = WATCHED_SOCKETS.size() * SEND_BUFFER_BYTES_MAX >= roomBytes;
-                long fillMs = canFill ? roomBytes / FILL_RATE_BYTES_PER_MS : CHECK_PERIOD_MS_MAX;
-                Thread.sleep(Math.clamp(fillMs, CHECK_PERIOD_MS_MIN, CHECK_PERIOD_MS_MAX));
+                boolean canExhaustMemory = WATCHED_SOCKETS.size() * SEND_BUFFER_BYTES_MAX >= roomBytes;
+                long timeToExhaustionMs = canExhaustMemory ? roomBytes / FILL_RATE_BYTES_PER_MS : CHECK_PERIOD_MS_MAX;
+                Thread.sleep(Math.clamp(timeToExhaustionMs, CHECK_PERIOD_MS_MIN, CHECK_PERIOD_MS_MAX));
                 evictIfNeeded();
             }
         } catch (InterruptedException ending) {
@@ -85,9 +87,9 @@ public final class SocketEviction {
     /// Notes that a socket has become the connection of a peer.
     ///
     /// @param isTrusted whether its user may replicate, fail over or control
-    public static void markPeer(Channel socket, boolean isTrusted) {
+    public static void trustOrLimitSendBuffer(Channel socket, boolean isTrusted) {
         if (isTrusted) {
-            socket.attr(TRUSTED).set(true);
+            socket.attr(TRUSTED_ATTRIBUTE).set(true);
         } else {
             socket.config().setOption(ChannelOption.SO_SNDBUF, UNTRUSTED_SEND_BUFFER_BYTES);
         }
@@ -95,7 +97,7 @@ public final class SocketEviction {
 
     /// Whether this class has reset the socket.
     public static boolean isEvicted(Channel socket) {
-        return socket.hasAttr(EVICTED);
+        return socket.hasAttr(EVICTED_ATTRIBUTE);
     }
 
     /// Resets sockets if necessary, also the caller's own. Cheap otherwise.
@@ -109,40 +111,41 @@ public final class SocketEviction {
         var clients = new ArrayList<Holder>();
         var peers = new ArrayList<Holder>();
         for (var socket : WATCHED_SOCKETS) {
-            long bytes = isEvicted(socket) ? 0 : SocketBuffers.usedBytes(socket);
-            if (bytes > 0) {
-                (socket.hasAttr(TRUSTED) ? peers : clients).add(new Holder(socket, bytes));
+            long bufferBytes = isEvicted(socket) ? 0 : SocketBuffers.kernelBufferBytes(socket);
+            if (bufferBytes > 0) {
+                (socket.hasAttr(TRUSTED_ATTRIBUTE) ? peers : clients).add(new Holder(socket, bufferBytes));
             }
         }
-        int count = evictFullest(clients, ALL_CLIENTS_BYTES_MAX) + evictFullest(peers, ALL_PEERS_BYTES_MAX);
-        if (count > 0) {
-            LOG.log(Level.WARNING, "Reset {0} connections: their socket buffers fill the container", "" + count);
+        int evictedCount =
+                evictFullest(clients, CLIENT_BUFFERS_BYTES_MAX) + evictFullest(peers, PEER_BUFFERS_BYTES_MAX);
+        if (evictedCount > 0) {
+            LOG.log(Level.WARNING, "Reset {0} connections: their socket buffers fill the container", "" + evictedCount);
         }
     }
 
     /// Returns how many sockets it has reset.
-    private static int evictFullest(List<Holder> holders, long keptBytesMax) {
-        holders.sort(Comparator.comparingLong(Holder::bytes));
+    private static int evictFullest(List<Holder> socketUsages, long keptBytesMax) {
+        socketUsages.sort(Comparator.comparingLong(Holder::bufferBytes));
         long totalBytes = 0;
-        int count = 0;
-        for (var holder : holders) {
-            totalBytes += holder.bytes();
+        int evictedCount = 0;
+        for (var holder : socketUsages) {
+            totalBytes += holder.bufferBytes();
             if (totalBytes > keptBytesMax) {
-                reset(holder.socket());
-                count++;
+                evictWithTcpReset(holder.socket());
+                evictedCount++;
             }
         }
-        return count;
+        return evictedCount;
     }
 
-    private static void reset(EpollSocketChannel socket) {
-        socket.attr(EVICTED).set(true);
-        TcpSocketBudget.resetOnClose(socket);
+    private static void evictWithTcpReset(EpollSocketChannel socket) {
+        socket.attr(EVICTED_ATTRIBUTE).set(true);
+        TcpSocketBudget.enableResetOnClose(socket);
         disconnect(socket);
         if (socket.isRegistered()) {
             // Bypasses the handlers of TLS and HTTP/2, which would wait for their last messages to be sent.
-            var first = socket.pipeline().firstContext();
-            (first == null ? socket : first).close();
+            var firstContext = socket.pipeline().firstContext();
+            (firstContext == null ? socket : firstContext).close();
         }
     }
 

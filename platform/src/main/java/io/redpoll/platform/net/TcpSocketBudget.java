@@ -25,15 +25,15 @@ public final class TcpSocketBudget {
     private static final int SOCKET_OVERHEAD_BYTES = 4 << 10;
 
     /// They fit into the hundredth of the limit that the ceiling leaves free.
-    private static final long ORPHANS_MAX = MemoryCeiling.LIMIT_BYTES / 64 / SOCKET_OVERHEAD_BYTES;
+    private static final long ORPHAN_SOCKETS_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES / 64 / SOCKET_OVERHEAD_BYTES;
 
-    private static final long BUFFER_BYTES_MAX = MemoryCeiling.LIMIT_BYTES / 8;
+    private static final long TOTAL_BUFFER_BYTES_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES / 8;
 
     /// The orphans are counted once for this many sockets that are accepted or closed.
     private static final int CALLS_BETWEEN_ORPHAN_CHECKS = 32;
 
     /// Each change takes a system call for every open socket.
-    private static final long RESET_ON_CLOSE_NS_MIN = TimeUnit.SECONDS.toNanos(1);
+    private static final long RESET_MODE_DURATION_NS_MIN = TimeUnit.SECONDS.toNanos(1);
 
     private static final int NO_LINGER = -1;
 
@@ -47,7 +47,7 @@ public final class TcpSocketBudget {
     private int callsUntilOrphanCheck;
 
     @GuardedBy("this")
-    private boolean isResetOnClose;
+    private boolean resetsSocketsOnClose;
 
     @GuardedBy("this")
     private long resetOnCloseUntilNs;
@@ -55,23 +55,23 @@ public final class TcpSocketBudget {
     private TcpSocketBudget() {}
 
     /// Charges a new socket until it is closed.
-    public void admit(Channel socket) {
-        if (MemoryCeiling.LIMIT_BYTES > 0) {
+    public void trackUntilClosed(Channel socket) {
+        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0) {
             add(socket);
             socket.closeFuture().addListener(_ -> remove(socket));
         }
     }
 
     /// Closes a new socket that has no event loop yet.
-    public void refuse(Channel socket) {
-        if (MemoryCeiling.LIMIT_BYTES > 0 && updateResetOnClose()) {
-            resetOnClose(socket);
+    public void closeRefusedSocket(Channel socket) {
+        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 && updateResetOnClose()) {
+            enableResetOnClose(socket);
         }
         socket.unsafe().closeForcibly();
     }
 
     /// Makes the kernel drop the socket and its unsent bytes when it is closed.
-    static void resetOnClose(Channel socket) {
+    static void enableResetOnClose(Channel socket) {
         setLinger(socket, 0);
     }
 
@@ -79,7 +79,7 @@ public final class TcpSocketBudget {
         openSockets.add(socket);
         MemoryCeiling.addKernelBytes(SOCKET_OVERHEAD_BYTES);
         if (updateResetOnClose()) {
-            resetOnClose(socket);
+            enableResetOnClose(socket);
         }
     }
 
@@ -92,14 +92,15 @@ public final class TcpSocketBudget {
     /// Marks or unmarks the open sockets if necessary, and returns whether they close with a reset.
     private synchronized boolean updateResetOnClose() {
         long nowNs = MonotonicClock.SYSTEM.nowNs();
-        if (isResetOnClose && nowNs - resetOnCloseUntilNs < 0) {
+        if (resetsSocketsOnClose && nowNs - resetOnCloseUntilNs < 0) {
             return true;
         }
-        boolean mustReset =
-                MemoryCeiling.isFilledBySockets() || MemoryCeiling.socketBytes() > BUFFER_BYTES_MAX || hasManyOrphans();
-        resetOnCloseUntilNs = nowNs + RESET_ON_CLOSE_NS_MIN;
-        if (mustReset != isResetOnClose) {
-            isResetOnClose = mustReset;
+        boolean mustReset = MemoryCeiling.isFilledBySockets()
+                || MemoryCeiling.socketBufferBytes() > TOTAL_BUFFER_BYTES_MAX
+                || hasTooManyOrphanSockets();
+        resetOnCloseUntilNs = nowNs + RESET_MODE_DURATION_NS_MIN;
+        if (mustReset != resetsSocketsOnClose) {
+            resetsSocketsOnClose = mustReset;
             openSockets.forEach(
                     socket -> setLinger(socket, mustReset || SocketEviction.isEvicted(socket) ? 0 : NO_LINGER));
         }
@@ -108,12 +109,13 @@ public final class TcpSocketBudget {
 
     /// Linux does not count orphans by process. Both counters are upper bounds for ours.
     @GuardedBy("this")
-    private boolean hasManyOrphans() {
-        if (!isResetOnClose && --callsUntilOrphanCheck >= 0) {
+    private boolean hasTooManyOrphanSockets() {
+        if (!resetsSocketsOnClose && --callsUntilOrphanCheck >= 0) {
             return false;
         }
         callsUntilOrphanCheck = CALLS_BETWEEN_ORPHAN_CHECKS;
-        return Math.min(socketCounts.orphanCount(), socketCounts.inUseCount() - openSockets.size()) > ORPHANS_MAX;
+        return Math.min(socketCounts.orphanCount(), socketCounts.inUseCount() - openSockets.size())
+                > ORPHAN_SOCKETS_MAX;
     }
 
     private static void setLinger(Channel socket, int seconds) {

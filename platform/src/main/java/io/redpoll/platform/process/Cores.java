@@ -6,30 +6,31 @@ public final class Cores {
     private static final long MEMORY_BYTES_PER_CORE = 128 << 20;
 
     /// Each event loop keeps up to 2 MB of the heap that is not charged.
-    private static final int HEAP_LIMITED_THREADS_MAX =
+    private static final int THREADS_THAT_FIT_HEAP =
             Math.clamp(Runtime.getRuntime().maxMemory() / (8 << 20), 1, Integer.MAX_VALUE);
 
     /// The cores that the process may use, but at most one for each 128 MiB of its memory limit and 8 MB of its heap.
-    public static final int USABLE_COUNT =
-            limitByMemory(Math.min(Runtime.getRuntime().availableProcessors(), HEAP_LIMITED_THREADS_MAX));
+    public static final int USABLE_CORE_COUNT =
+            limitByMemory(Math.min(Runtime.getRuntime().availableProcessors(), THREADS_THAT_FIT_HEAP));
 
     /// The most event loops that the memory limit and the heap can hold.
-    public static final int EVENT_LOOPS_MAX = MemoryCeiling.LIMIT_BYTES == 0
-            ? HEAP_LIMITED_THREADS_MAX
-            : Math.clamp(MemoryCeiling.LIMIT_BYTES / (MEMORY_BYTES_PER_CORE / 2), 1, HEAP_LIMITED_THREADS_MAX);
+    public static final int EVENT_LOOPS_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES == 0
+            ? THREADS_THAT_FIT_HEAP
+            : Math.clamp(MemoryCeiling.MEMORY_LIMIT_BYTES / (MEMORY_BYTES_PER_CORE / 2), 1, THREADS_THAT_FIT_HEAP);
 
     private Cores() {}
 
-    /// Sizes the pools of event loops and carrier threads for the [#USABLE_COUNT] cores, unless an option of the
-    /// JVM does. Must be called before the first use of Netty and of virtual threads.
+    /// Sizes the pools of event loops and carrier threads for the [#USABLE_CORE_COUNT] cores, unless an option of
+    /// the JVM does. Must be called before the first use of Netty and of virtual threads.
     public static void limitThreadPools() {
-        var options = System.getProperties();
-        options.putIfAbsent("io.netty.availableProcessors", Integer.toString(USABLE_COUNT));
-        options.putIfAbsent("jdk.virtualThreadScheduler.parallelism", Integer.toString(Math.max(2, USABLE_COUNT)));
+        var systemProperties = System.getProperties();
+        systemProperties.putIfAbsent("io.netty.availableProcessors", Integer.toString(USABLE_CORE_COUNT));
+        systemProperties.putIfAbsent(
+                "jdk.virtualThreadScheduler.parallelism", Integer.toString(Math.max(2, USABLE_CORE_COUNT)));
     }
 
     private static int limitByMemory(int availableCores) {
-        long limitBytes = MemoryCeiling.LIMIT_BYTES;
+        long limitBytes = MemoryCeiling.MEMORY_LIMIT_BYTES;
         return limitBytes == 0 ? availableCores : Math.clamp(limitBytes / MEMORY_BYTES_PER_CORE, 1, availableCores);
     }
 }

@@ -34,13 +34,13 @@ public final class Daemon {
     public static int startInBackground(byte[] standardInput) throws IOException {
         var builder = new ProcessBuilder(childCommandLine()).redirectErrorStream(true);
         builder.environment().put(CHILD_MARKER_ENV_VAR, "yes");
-        var server = builder.start();
-        try (var in = server.getOutputStream()) {
-            in.write(standardInput);
+        var serverProcess = builder.start();
+        try (var serverStdin = serverProcess.getOutputStream()) {
+            serverStdin.write(standardInput);
         }
         var outputLines = new ArrayList<String>();
-        try (var out = server.inputReader(StandardCharsets.UTF_8)) {
-            for (var line = out.readLine(); line != null; line = out.readLine()) {
+        try (var serverOutput = serverProcess.inputReader(StandardCharsets.UTF_8)) {
+            for (var line = serverOutput.readLine(); line != null; line = serverOutput.readLine()) {
                 if (line.equals(READY_LINE)) {
                     return 0;
                 }
@@ -49,7 +49,7 @@ public final class Daemon {
         }
         outputLines.forEach(System.err::println);
         try {
-            return Math.max(1, server.waitFor());
+            return Math.max(1, serverProcess.waitFor());
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
             return 1;
@@ -63,14 +63,17 @@ public final class Daemon {
         if (Files.isExecutable(setsid)) {
             command.add(setsid.toString());
         }
-        var self = ProcessHandle.current().info();
-        command.add(self.command().orElseThrow(() -> new IOException("the path of the java command is not known")));
-        var line = Path.of("/proc/self/cmdline");
-        if (Files.isReadable(line)) {
-            var words = Files.readString(line).split("\0", -1);
+        var ownProcessInfo = ProcessHandle.current().info();
+        command.add(ownProcessInfo
+                .command()
+                .orElseThrow(() -> new IOException("the path of the java command is not known")));
+        var cmdlineFile = Path.of("/proc/self/cmdline");
+        if (Files.isReadable(cmdlineFile)) {
+            var words = Files.readString(cmdlineFile).split("\0", -1);
             command.addAll(List.of(words).subList(1, words.length - 1));
         } else {
-            command.addAll(List.of(self.arguments()
+            command.addAll(List.of(ownProcessInfo
+                    .arguments()
                     .orElseThrow(() -> new IOException("the arguments of this process are not known"))));
         }
         return command;

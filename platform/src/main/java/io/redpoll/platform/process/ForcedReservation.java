@@ -6,7 +6,7 @@ import java.util.concurrent.locks.LockSupport;
 /// Room under a [MemoryCeiling] for a write that cannot be refused. Used by one thread at a time.
 public final class ForcedReservation implements AutoCloseable {
     /// The margin of the ceiling covers less.
-    private static final int STEP_BYTES = 4 << 20;
+    private static final int RESERVATION_STEP_BYTES_MIN = 4 << 20;
 
     /// The sum of all waits until there is room again. A client may need a lock that the waiting thread holds.
     private static final int WAIT_MS_MAX = 5_000;
@@ -20,8 +20,8 @@ public final class ForcedReservation implements AutoCloseable {
     }
 
     /// Enlarges the reservation to this size. If clients have reserved the same room, waits some seconds for them.
-    public void growTo(long bytes) {
-        if (bytes - reservedBytes >= STEP_BYTES) {
+    public void growToAndAwaitRoom(long bytes) {
+        if (bytes - reservedBytes >= RESERVATION_STEP_BYTES_MIN) {
             ceiling.reserveForced(bytes - reservedBytes);
             reservedBytes = bytes;
         }

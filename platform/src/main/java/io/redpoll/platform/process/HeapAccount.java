@@ -19,12 +19,12 @@ public final class HeapAccount {
     /// @param bytes negative for freed memory, which always succeeds
     /// @return false if it does not fit; nothing is charged then
     public boolean tryCharge(long bytes) {
-        long accountBytes = usedBytes.addAndGet(bytes);
-        long budgetBytes = budget.addUsedBytes(bytes);
+        long accountUsedBytes = usedBytes.addAndGet(bytes);
+        long budgetUsedBytes = budget.addUsedBytes(bytes);
         if (bytes > 0
-                && (accountBytes > bytesMax
-                        || budgetBytes > budget.bytesMax()
-                        || !MeasuredHeap.allowsGrowth(budgetBytes, bytes))) {
+                && (accountUsedBytes > bytesMax
+                        || budgetUsedBytes > budget.bytesMax()
+                        || !MeasuredHeap.allowsGrowth(budgetUsedBytes, bytes))) {
             release(bytes);
             return false;
         }
@@ -34,13 +34,13 @@ public final class HeapAccount {
     /// Charges memory even beyond the limit: for data that a master or a file has, or if the caller makes room itself.
     ///
     /// @param bytes negative for freed memory
-    public void charge(long bytes) {
+    public void forceCharge(long bytes) {
         usedBytes.addAndGet(bytes);
         budget.addUsedBytes(bytes);
     }
 
     public void release(long bytes) {
-        charge(-bytes);
+        forceCharge(-bytes);
     }
 
     public long usedBytes() {

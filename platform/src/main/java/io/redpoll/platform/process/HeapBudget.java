@@ -37,10 +37,10 @@ public enum HeapBudget {
     private final AtomicLong usedBytes = new AtomicLong();
 
     HeapBudget(int sharePercent) {
-        long heap = Runtime.getRuntime().maxMemory();
-        long reserved = Math.min(heap / 2, Math.max(UNBUDGETED_BYTES_MIN, heap / 8));
+        long heapBytesMax = Runtime.getRuntime().maxMemory();
+        long unbudgetedBytes = Math.min(heapBytesMax / 2, Math.max(UNBUDGETED_BYTES_MIN, heapBytesMax / 8));
         this.sharePercent = sharePercent;
-        this.bytesMax = (heap - reserved) / 100 * sharePercent;
+        this.bytesMax = (heapBytesMax - unbudgetedBytes) / 100 * sharePercent;
     }
 
     /// Opens an account that may use the whole share.

@@ -13,23 +13,23 @@ public final class HeapCleaner {
     private static final long GC_PERIOD_MS = 60_000;
 
     // How often the heap is checked in a container, and while that has no room for all of it.
-    private static final long CONTAINER_GC_PERIOD_MS = 500;
+    private static final long DEFICIT_WAIT_MS_MAX = 500;
     private static final long LOW_MEMORY_GC_PERIOD_MS = 20;
 
     /// How far the heap may grow beyond twice its live objects.
-    static final long SLACK_BYTES = 48L << 20;
+    static final long GC_THRESHOLD_SLACK_BYTES = 48L << 20;
 
     /// Less garbage is not worth a collection, however short memory is.
-    static final long GARBAGE_BYTES_MIN = 16L << 20;
+    static final long GROWTH_BEFORE_GC_BYTES_MIN = 16L << 20;
 
-    private final LongSupplier usedBytes;
+    private final LongSupplier usedHeapBytes;
     private final Runnable fullGc;
-    private long liveBytes;
+    private long liveBytesAfterLastGc;
 
-    HeapCleaner(LongSupplier usedBytes, Runnable fullGc) {
-        this.usedBytes = usedBytes;
+    HeapCleaner(LongSupplier usedHeapBytes, Runnable fullGc) {
+        this.usedHeapBytes = usedHeapBytes;
         this.fullGc = fullGc;
-        liveBytes = usedBytes.getAsLong();
+        liveBytesAfterLastGc = usedHeapBytes.getAsLong();
     }
 
     /// Watches the heap of this process on a thread of its own, until the process ends.
@@ -45,7 +45,7 @@ public final class HeapCleaner {
                 while (System.nanoTime() - dueAtNs < 0) {
                     collectIfLowMemoryThenWait();
                 }
-                collectIfDue();
+                collectIfHeapHasDoubled();
             }
         } catch (InterruptedException ending) {
             Thread.currentThread().interrupt();
@@ -53,27 +53,28 @@ public final class HeapCleaner {
     }
 
     private void collectIfLowMemoryThenWait() throws InterruptedException {
-        boolean isShort = MemoryCeiling.heapDeficitBytes() > 0;
-        if (isShort) {
+        boolean isMemoryShort = MemoryCeiling.heapDeficitBytes() > 0;
+        if (isMemoryShort) {
             collectIfAbove(MeasuredHeap.usedBytesMax());
         }
-        Thread.sleep(MemoryCeiling.LIMIT_BYTES == 0 ? GC_PERIOD_MS : LOW_MEMORY_GC_PERIOD_MS);
-        if (!isShort) {
-            MemoryCeiling.PROCESS.awaitHeapDeficit(CONTAINER_GC_PERIOD_MS);
+        Thread.sleep(MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? GC_PERIOD_MS : LOW_MEMORY_GC_PERIOD_MS);
+        if (!isMemoryShort) {
+            MemoryCeiling.PROCESS.awaitHeapDeficit(DEFICIT_WAIT_MS_MAX);
         }
     }
 
-    void collectIfDue() {
-        collectIfAbove(2 * liveBytes + SLACK_BYTES);
+    void collectIfHeapHasDoubled() {
+        collectIfAbove(2 * liveBytesAfterLastGc + GC_THRESHOLD_SLACK_BYTES);
     }
 
     void collectIfAbove(long thresholdBytes) {
-        long used = usedBytes.getAsLong();
-        if (used > Math.max(thresholdBytes, liveBytes + GARBAGE_BYTES_MIN)) {
+        long currentUsedBytes = usedHeapBytes.getAsLong();
+        if (currentUsedBytes > Math.max(thresholdBytes, liveBytesAfterLastGc + GROWTH_BEFORE_GC_BYTES_MIN)) {
             fullGc.run();
-            liveBytes = usedBytes.getAsLong();
+            liveBytesAfterLastGc = usedHeapBytes.getAsLong();
         } else {
-            liveBytes = Math.min(liveBytes, used); // the JVM may have collected by itself
+            liveBytesAfterLastGc =
+                    Math.min(liveBytesAfterLastGc, currentUsedBytes); // the JVM may have collected by itself
         }
     }
 }

@@ -19,23 +19,24 @@ final class KernelCounters {
     }
 
     /// Reads the current number after a name, without its unit; 0 if there is no such line.
-    long read(String name) {
-        return read(name, "");
+    long readCounter(String linePrefix) {
+        return readCounter(linePrefix, "");
     }
 
-    /// Like [#read(String)], for a line with several fields.
-    long read(String name, String field) {
+    /// Like [#readCounter(String)], for a line with several fields.
+    long readCounter(String linePrefix, String fieldLabel) {
         var text = "\n" + readFile() + "\n";
-        int line = text.indexOf("\n" + name);
-        if (line < 0) {
+        int lineStartIndex = text.indexOf("\n" + linePrefix);
+        if (lineStartIndex < 0) {
             return 0;
         }
-        var fields = text.substring(line + 1 + name.length(), text.indexOf('\n', line + 1));
-        int start = fields.indexOf(field);
-        if (start < 0) {
+        var restOfLine =
+                text.substring(lineStartIndex + 1 + linePrefix.length(), text.indexOf('\n', lineStartIndex + 1));
+        int fieldStartIndex = restOfLine.indexOf(fieldLabel);
+        if (fieldStartIndex < 0) {
             return 0;
         }
-        var value = fields.substring(start + field.length()).strip() + " ";
+        var value = restOfLine.substring(fieldStartIndex + fieldLabel.length()).strip() + " ";
         return Long.parseLong(value, 0, value.indexOf(' '), 10);
     }
 

@@ -52,14 +52,14 @@ public final class LogFile extends OutputStream {
     }
 
     private void reopen() throws IOException {
-        OutputStream next;
+        OutputStream newOutput;
         try {
-            next = open(path);
+            newOutput = open(path);
         } catch (IOException notNow) {
             return;
         }
         output.close();
-        output = next;
+        output = newOutput;
         currentFileKey = fileKeyOf(path);
     }
 

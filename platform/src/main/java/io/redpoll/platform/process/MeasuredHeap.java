@@ -11,13 +11,14 @@ import java.util.concurrent.TimeUnit;
 /// they do if the process has no room below its [MemoryCeiling] for the whole heap.
 public final class MeasuredHeap {
     private static final Runtime RUNTIME = Runtime.getRuntime();
-    private static final long HEAP_BYTES = RUNTIME.maxMemory();
+    private static final long HEAP_BYTES_MAX = RUNTIME.maxMemory();
 
     /// The rest of the heap is for the young generation and for the small objects of other threads.
-    private static final long USED_BYTES_MAX = HEAP_BYTES - Math.clamp(16L << 20, HEAP_BYTES / 16, HEAP_BYTES / 4);
+    private static final long USED_BYTES_MAX =
+            HEAP_BYTES_MAX - Math.clamp(16L << 20, HEAP_BYTES_MAX / 16, HEAP_BYTES_MAX / 4);
 
     /// Above this, even small charges are refused. Only memory that nobody is charged for fills the heap that far.
-    private static final long EXHAUSTION_THRESHOLD_BYTES = USED_BYTES_MAX + (HEAP_BYTES - USED_BYTES_MAX) / 3;
+    private static final long EXHAUSTION_THRESHOLD_BYTES = USED_BYTES_MAX + (HEAP_BYTES_MAX - USED_BYTES_MAX) / 3;
 
     /// The margin above the ceiling can take this much of the heap.
     private static final long TOLERATED_DEFICIT_BYTES = 16 << 20;
@@ -26,7 +27,7 @@ public final class MeasuredHeap {
     private static final long ALWAYS_USABLE_BYTES = 32 << 20;
 
     /// An owner is checked each time that it has grown by this much.
-    private static final int CHECK_STEP_BYTES = 256 << 10;
+    private static final int BYTES_BETWEEN_HEAP_CHECKS = 256 << 10;
 
     /// If a garbage collection leaves less room for temporary memory, the next one would follow at once.
     private static final long ROOM_AFTER_GC_BYTES_MIN = 2 << 20;
@@ -35,7 +36,7 @@ public final class MeasuredHeap {
     private static final long GC_BACKOFF_NS = TimeUnit.MILLISECONDS.toNanos(200);
 
     private static final PausingCheck GROWTH_STEP_CHECK = new PausingCheck();
-    private static final PausingCheck SAMPLED_CHECK = new PausingCheck();
+    private static final PausingCheck SAMPLED_EXHAUSTION_CHECK = new PausingCheck();
     private static final PausingCheck EXHAUSTION_POLL_CHECK = new PausingCheck();
 
     private static volatile boolean isExhausted;
@@ -44,14 +45,14 @@ public final class MeasuredHeap {
 
     /// Whether an owner may keep a charge that it has just made. Cheap unless the heap is nearly full.
     ///
-    /// @param ownerBytes all that the owner has charged, including `newBytes`
-    public static boolean allowsGrowth(long ownerBytes, long newBytes) {
-        if (ownerBytes / CHECK_STEP_BYTES > (ownerBytes - newBytes) / CHECK_STEP_BYTES) {
-            return GROWTH_STEP_CHECK.tryShrinkUsageTo(usedBytesMaxForClients() - newBytes);
+    /// @param ownerTotalBytes all that the owner has charged, including `newBytes`
+    public static boolean allowsGrowth(long ownerTotalBytes, long newBytes) {
+        if (ownerTotalBytes / BYTES_BETWEEN_HEAP_CHECKS > (ownerTotalBytes - newBytes) / BYTES_BETWEEN_HEAP_CHECKS) {
+            return GROWTH_STEP_CHECK.fitsAfterGcWithBackoff(usedBytesMaxForClients() - newBytes);
         }
         // Charges that are released again never reach a step, but what they leave behind adds up. So they are sampled.
-        if (isExhausted || ThreadLocalRandom.current().nextInt(CHECK_STEP_BYTES) < newBytes) {
-            isExhausted = !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTION_THRESHOLD_BYTES);
+        if (isExhausted || ThreadLocalRandom.current().nextInt(BYTES_BETWEEN_HEAP_CHECKS) < newBytes) {
+            isExhausted = !SAMPLED_EXHAUSTION_CHECK.fitsAfterGcWithBackoff(EXHAUSTION_THRESHOLD_BYTES);
         }
         return !isExhausted;
     }
@@ -60,36 +61,38 @@ public final class MeasuredHeap {
     /// while, so that the caller's reaction can take effect.
     public static boolean pollExhaustion() {
         return !EXHAUSTION_POLL_CHECK.isBackingOff()
-                && !EXHAUSTION_POLL_CHECK.tryShrinkUsageTo(EXHAUSTION_THRESHOLD_BYTES);
+                && !EXHAUSTION_POLL_CHECK.fitsAfterGcWithBackoff(EXHAUSTION_THRESHOLD_BYTES);
     }
 
     /// Whether the heap can take this many more bytes for a moment, although nobody is charged for them.
     public static boolean hasRoomForTemporaryBytes(long newBytes) {
-        long fittingBytes = HEAP_BYTES + TOLERATED_DEFICIT_BYTES - MemoryCeiling.heapDeficitBytes();
-        long bytesMax = Math.min(exhaustionThresholdWithGrants(HeapGrant.totalBytes()), fittingBytes) - newBytes;
-        return usedBytes() <= bytesMax || SAMPLED_CHECK.tryShrinkUsageTo(bytesMax - ROOM_AFTER_GC_BYTES_MIN);
+        long affordableHeapBytes = HEAP_BYTES_MAX + TOLERATED_DEFICIT_BYTES - MemoryCeiling.heapDeficitBytes();
+        long allowedUsedBytes =
+                Math.min(exhaustionThresholdWithGrants(HeapGrant.totalGrantedBytes()), affordableHeapBytes) - newBytes;
+        return usedBytes() <= allowedUsedBytes
+                || SAMPLED_EXHAUSTION_CHECK.fitsAfterGcWithBackoff(allowedUsedBytes - ROOM_AFTER_GC_BYTES_MIN);
     }
 
     /// Whether this many more bytes would nearly fill the heap. Only memory that nobody is charged for leads to that.
     public static boolean wouldBeExhaustedBy(long newBytes) {
-        return !SAMPLED_CHECK.tryShrinkUsageTo(EXHAUSTION_THRESHOLD_BYTES - newBytes);
+        return !SAMPLED_EXHAUSTION_CHECK.fitsAfterGcWithBackoff(EXHAUSTION_THRESHOLD_BYTES - newBytes);
     }
 
     /// Repeats a refusal for a while, instead of causing another garbage collection.
     private static final class PausingCheck {
-        private volatile long refusedAtNs = System.nanoTime() - GC_BACKOFF_NS;
+        private volatile long lastFailedGcAtNs = System.nanoTime() - GC_BACKOFF_NS;
 
         boolean isBackingOff() {
-            return System.nanoTime() - refusedAtNs < GC_BACKOFF_NS;
+            return System.nanoTime() - lastFailedGcAtNs < GC_BACKOFF_NS;
         }
 
-        boolean tryShrinkUsageTo(long bytes) {
+        boolean fitsAfterGcWithBackoff(long usedBytesMax) {
             if (isBackingOff()) {
-                return usedBytes() <= bytes;
+                return usedBytes() <= usedBytesMax;
             }
-            boolean fits = MeasuredHeap.tryShrinkUsageTo(bytes);
+            boolean fits = MeasuredHeap.fitsAfterGcIfNeeded(usedBytesMax);
             if (!fits) {
-                refusedAtNs = System.nanoTime();
+                lastFailedGcAtNs = System.nanoTime();
             }
             return fits;
         }
@@ -97,16 +100,16 @@ public final class MeasuredHeap {
 
     /// Whether this many more bytes fit into the heap, and the process has room for it to grow that far.
     public static boolean hasRoom(long newBytes) {
-        return tryShrinkUsageTo(usedBytesMaxWithGrants(HeapGrant.totalBytes()) - newBytes);
+        return fitsAfterGcIfNeeded(usedBytesMaxWithGrants(HeapGrant.totalGrantedBytes()) - newBytes);
     }
 
     /// Like [#hasRoom(long)], but also false if more than half of the heap is in use and charged to nobody.
     ///
     /// @param newBytes already charged
     public static boolean hasRoomForClient(long newBytes) {
-        var owners = Arrays.stream(HeapBudget.values());
-        long chargedBytes = owners.mapToLong(HeapBudget::usedBytes).sum();
-        return tryShrinkUsageTo(Math.min(usedBytesMaxForClients(), chargedBytes + HEAP_BYTES / 2) - newBytes);
+        var budgets = Arrays.stream(HeapBudget.values());
+        long chargedBytes = budgets.mapToLong(HeapBudget::usedBytes).sum();
+        return fitsAfterGcIfNeeded(Math.min(usedBytesMaxForClients(), chargedBytes + HEAP_BYTES_MAX / 2) - newBytes);
     }
 
     private static long usedBytesMaxForClients() {
@@ -125,18 +128,19 @@ public final class MeasuredHeap {
 
     /// The collector keeps two fifths of the heap free, and garbage makes them resident.
     static long usedBytesMax() {
-        long missingBytes = MemoryCeiling.heapDeficitBytes() - TOLERATED_DEFICIT_BYTES;
-        return missingBytes <= 0
+        long excessDeficitBytes = MemoryCeiling.heapDeficitBytes() - TOLERATED_DEFICIT_BYTES;
+        return excessDeficitBytes <= 0
                 ? USED_BYTES_MAX
-                : Math.min(USED_BYTES_MAX, Math.max(ALWAYS_USABLE_BYTES, (HEAP_BYTES - missingBytes) / 5 * 3));
+                : Math.min(
+                        USED_BYTES_MAX, Math.max(ALWAYS_USABLE_BYTES, (HEAP_BYTES_MAX - excessDeficitBytes) / 5 * 3));
     }
 
-    private static boolean tryShrinkUsageTo(long bytes) {
-        if (usedBytes() <= bytes) {
+    private static boolean fitsAfterGcIfNeeded(long allowedUsedBytes) {
+        if (usedBytes() <= allowedUsedBytes) {
             return true;
         }
         System.gc();
-        return usedBytes() <= bytes;
+        return usedBytes() <= allowedUsedBytes;
     }
 
     static long usedBytes() {

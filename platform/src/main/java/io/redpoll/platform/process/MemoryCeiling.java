@@ -18,17 +18,17 @@ public final class MemoryCeiling {
     private static final long OVERSHOOT_BYTES_MAX = 8 << 20;
 
     /// The limit of the container or the systemd unit, as bin/launch found it; 0 if there is none.
-    public static final long LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
+    public static final long MEMORY_LIMIT_BYTES = Long.getLong("redpoll.memory-limit", 0);
 
     private static final @Nullable String CGROUP_STAT_PATH = System.getProperty("redpoll.memory-stat");
 
     /// Whether the kernel's socket buffers count towards the limit, as with cgroup v2.
-    public static final boolean COUNTS_SOCKETS = CGROUP_STAT_PATH != null;
+    public static final boolean COUNTS_SOCKET_BUFFERS = CGROUP_STAT_PATH != null;
 
-    private static final CommittedMemory COMMITTED_MEMORY = new CommittedMemory(LIMIT_BYTES, CGROUP_STAT_PATH);
+    private static final CommittedMemory COMMITTED_MEMORY = new CommittedMemory(MEMORY_LIMIT_BYTES, CGROUP_STAT_PATH);
 
     public static final MemoryCeiling PROCESS =
-            new MemoryCeiling(LIMIT_BYTES, COMMITTED_MEMORY, NativeHeap::trim, MonotonicClock.SYSTEM);
+            new MemoryCeiling(MEMORY_LIMIT_BYTES, COMMITTED_MEMORY, NativeHeap::trim, MonotonicClock.SYSTEM);
 
     /// The [#roomBytes()] of a process without a limit. Sums with it do not overflow.
     private static final long UNLIMITED_ROOM_BYTES = Long.MAX_VALUE / 4;
@@ -39,21 +39,21 @@ public final class MemoryCeiling {
 
     /// The part of the margin that neither data nor large buffers may take. They are swapped instead. It
     /// includes the kernel's page tables, which take 1/512 of the memory and of the swap files.
-    public static final long EMERGENCY_MARGIN_BYTES = (12 << 20) + LIMIT_BYTES / 128;
+    public static final long EMERGENCY_MARGIN_BYTES = (12 << 20) + MEMORY_LIMIT_BYTES / 128;
 
     /// Above the ceiling, the process is trimmed each time that it has grown by this much.
-    private static final long TRIM_STEP_BYTES = 2 << 20;
+    private static final long GROWTH_BETWEEN_TRIMS_BYTES = 2 << 20;
 
     /// Reservations keep one more byte free for this many, because the JVM can grow before they are filled.
-    private static final int RESERVED_BYTES_PER_SPARE_BYTE = 7;
+    private static final int RESERVED_BYTES_PER_MARGIN_BYTE = 7;
 
     /// More than a core can fill.
-    private static final int FILL_RATE_BYTES_PER_NS = 4;
+    private static final int CORE_FILL_RATE_BYTES_PER_NS = 4;
 
     private static final long MEASURE_INTERVAL_NS_MIN = TimeUnit.MICROSECONDS.toNanos(500);
     private static final long MEASURE_INTERVAL_NS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
-    private final int cores = Runtime.getRuntime().availableProcessors();
+    private final int coreCount = Runtime.getRuntime().availableProcessors();
     private final LongSupplier usedBytes;
     private final BooleanSupplier trimNativeHeap;
     private final MonotonicClock clock;
@@ -62,7 +62,7 @@ public final class MemoryCeiling {
     private long promisedBytes;
     private long lowestUsedBytesSinceTrim;
     private volatile long ceilingBytes;
-    private volatile long roomBytes;
+    private volatile long lastMeasuredRoomBytes;
     private volatile long nextMeasurementAtNs;
     private final AtomicLong reservedBytes = new AtomicLong();
 
@@ -70,7 +70,7 @@ public final class MemoryCeiling {
     private final AtomicLong forcedReservationBytes = new AtomicLong();
 
     /// The part of the heap that was not resident when the reservations were made, and on which they may rely.
-    private volatile long reservedHeapBytes;
+    private volatile long heapGrowthBytesAtReservation;
 
     /// @param limitBytes 0 for none
     /// @param usedBytes measures the process; called by one thread at a time
@@ -103,12 +103,12 @@ public final class MemoryCeiling {
     /// Whether the process is short of memory, and the kernel's socket buffers are a large part of it.
     public static boolean isFilledBySockets() {
         return !PROCESS.hasRoom(PROCESS.ceilingBytes / 16)
-                && COMMITTED_MEMORY.socketBytes() > PROCESS.ceilingBytes / 32;
+                && COMMITTED_MEMORY.socketBufferBytes() > PROCESS.ceilingBytes / 32;
     }
 
     /// The kernel's socket buffers in the last measurement; 0 if they do not count towards the limit.
-    public static long socketBytes() {
-        return COMMITTED_MEMORY.socketBytes();
+    public static long socketBufferBytes() {
+        return COMMITTED_MEMORY.socketBufferBytes();
     }
 
     /// Counts memory that the kernel may take for this process, and that no measurement shows.
@@ -118,26 +118,28 @@ public final class MemoryCeiling {
         COMMITTED_MEMORY.addKernelBytes(bytes);
     }
 
-    /// Whether this much more memory would take the process above [#LIMIT_BYTES].
+    /// Whether this much more memory would take the process above [#MEMORY_LIMIT_BYTES].
     public static boolean isAboveLimitWith(long moreBytes) {
-        return LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (LIMIT_BYTES - PROCESS.ceilingBytes));
+        return MEMORY_LIMIT_BYTES > 0 && !PROCESS.hasRoom(moreBytes - (MEMORY_LIMIT_BYTES - PROCESS.ceilingBytes));
     }
 
-    /// Whether this much more memory would take the process within [#EMERGENCY_MARGIN_BYTES] of [#LIMIT_BYTES].
+    /// Whether this much more memory would take the process within [#EMERGENCY_MARGIN_BYTES] of
+    /// [#MEMORY_LIMIT_BYTES].
     public static boolean isNearLimitWith(long moreBytes) {
         return isAboveLimitWith(moreBytes + EMERGENCY_MARGIN_BYTES);
     }
 
     /// By how much the process would be above its ceiling if all of the heap were resident; 0 if it would not.
     static long heapDeficitBytes() {
-        if (LIMIT_BYTES == 0) {
+        if (MEMORY_LIMIT_BYTES == 0) {
             return 0;
         }
         long roomBytes = PROCESS.roomBytes();
-        long lentBytes = COMMITTED_MEMORY.uncountedHeapBytes();
+        long unreservedHeapGrowthBytes = COMMITTED_MEMORY.unreservedHeapGrowthBytes();
         // Reservations may be filled already. So they keep the heap from growing, but do not make it shrink.
-        long takenBytes = Math.min(PROCESS.reservedHeapBytes, lentBytes - PROCESS.unreservedRoomBytes());
-        return Math.max(0, Math.max(lentBytes - roomBytes, takenBytes));
+        long takenByReservationsBytes = Math.min(
+                PROCESS.heapGrowthBytesAtReservation, unreservedHeapGrowthBytes - PROCESS.unreservedRoomBytes());
+        return Math.max(0, Math.max(unreservedHeapGrowthBytes - roomBytes, takenByReservationsBytes));
     }
 
     /// Waits until a measurement finds that [heap may be missing][#heapDeficitBytes()]; false after the timeout.
@@ -148,7 +150,7 @@ public final class MemoryCeiling {
     /// Lets a container's process measure and trim itself in time. Code that allocates and frees buffers without a
     /// check must call it, because each buffer may get other pages of the [NativeHeap], and these stay resident.
     public static void measureIfDue() {
-        if (LIMIT_BYTES > 0) {
+        if (MEMORY_LIMIT_BYTES > 0) {
             PROCESS.roomBytes();
         }
     }
@@ -163,7 +165,7 @@ public final class MemoryCeiling {
         if (ceilingBytes == 0) {
             return UNLIMITED_ROOM_BYTES;
         }
-        return clock.nowNs() - nextMeasurementAtNs < 0 ? roomBytes : measureRoomBytes();
+        return clock.nowNs() - nextMeasurementAtNs < 0 ? lastMeasuredRoomBytes : measureRoomBytes();
     }
 
     /// Like [#roomBytes()], without the reservations. One that is being filled counts twice.
@@ -174,8 +176,8 @@ public final class MemoryCeiling {
     /// The room for memory that grows without a reservation, such as caches. Reservations reduce it,
     /// but not below 0, because they may be filled already.
     public long availableBytes() {
-        long room = roomBytes();
-        return room <= 0 ? room : Math.max(0, unreservedRoomBytes());
+        long currentRoomBytes = roomBytes();
+        return currentRoomBytes <= 0 ? currentRoomBytes : Math.max(0, unreservedRoomBytes());
     }
 
     public boolean hasRoom(long moreBytes) {
@@ -213,14 +215,15 @@ public final class MemoryCeiling {
         return fits;
     }
 
-    private static long withSafetyMargin(long reserved) {
-        return reserved + reserved / RESERVED_BYTES_PER_SPARE_BYTE;
+    private static long withSafetyMargin(long bytes) {
+        return bytes + bytes / RESERVED_BYTES_PER_MARGIN_BYTE;
     }
 
     /// Like [#tryReserve(long)], even if it does not fit.
     synchronized void reserve(long moreBytes) {
-        boolean isFirst = reservedBytes.getAndAdd(moreBytes) == 0;
-        reservedHeapBytes = Math.max(isFirst ? 0 : reservedHeapBytes, COMMITTED_MEMORY.uncountedHeapBytes());
+        boolean isFirstReservation = reservedBytes.getAndAdd(moreBytes) == 0;
+        heapGrowthBytesAtReservation = Math.max(
+                isFirstReservation ? 0 : heapGrowthBytesAtReservation, COMMITTED_MEMORY.unreservedHeapGrowthBytes());
         nextMeasurementAtNs = clock.nowNs();
     }
 
@@ -233,9 +236,9 @@ public final class MemoryCeiling {
         return isOvercommitted() && reservedBytes.get() > forcedReservationBytes.get();
     }
 
-    void releaseForced(long reserved) {
-        forcedReservationBytes.addAndGet(-reserved);
-        release(reserved);
+    void releaseForced(long releasedBytes) {
+        forcedReservationBytes.addAndGet(-releasedBytes);
+        release(releasedBytes);
     }
 
     /// Counts memory as used that will be filled later, even if it does not fit. Unlike a reservation, this also
@@ -248,34 +251,38 @@ public final class MemoryCeiling {
     }
 
     /// Ends a reservation, when its memory has been filled or is not needed any more.
-    public synchronized void release(long reserved) {
+    public synchronized void release(long releasedBytes) {
         if (ceilingBytes != 0) {
             measureRoomBytes();
         }
-        reservedBytes.addAndGet(-reserved);
+        reservedBytes.addAndGet(-releasedBytes);
     }
 
     private synchronized long measureRoomBytes() {
-        long ceiling = ceilingForLimit(limitBytes.getAsLong());
-        long room = ceiling == 0 ? UNLIMITED_ROOM_BYTES : ceiling - trimAndMeasureUsedBytes(ceiling) - promisedBytes;
-        roomBytes = room;
-        ceilingBytes = ceiling;
-        long unreserved = room - withSafetyMargin(reservedBytes.get());
-        long fillNs = unreserved / FILL_RATE_BYTES_PER_NS / cores;
-        nextMeasurementAtNs = clock.nowNs() + Math.clamp(fillNs, MEASURE_INTERVAL_NS_MIN, MEASURE_INTERVAL_NS_MAX);
-        if (unreserved < COMMITTED_MEMORY.uncountedHeapBytes() && heapShortageSignal.availablePermits() == 0) {
+        long newCeilingBytes = ceilingForLimit(limitBytes.getAsLong());
+        long newRoomBytes = newCeilingBytes == 0
+                ? UNLIMITED_ROOM_BYTES
+                : newCeilingBytes - trimAndMeasureUsedBytes(newCeilingBytes) - promisedBytes;
+        lastMeasuredRoomBytes = newRoomBytes;
+        ceilingBytes = newCeilingBytes;
+        long unreservedBytes = newRoomBytes - withSafetyMargin(reservedBytes.get());
+        long timeToFillNs = unreservedBytes / CORE_FILL_RATE_BYTES_PER_NS / coreCount;
+        nextMeasurementAtNs =
+                clock.nowNs() + Math.clamp(timeToFillNs, MEASURE_INTERVAL_NS_MIN, MEASURE_INTERVAL_NS_MAX);
+        if (unreservedBytes < COMMITTED_MEMORY.unreservedHeapGrowthBytes()
+                && heapShortageSignal.availablePermits() == 0) {
             heapShortageSignal.release();
         }
-        return room;
+        return newRoomBytes;
     }
 
-    private long trimAndMeasureUsedBytes(long ceiling) {
-        long used = usedBytes.getAsLong();
-        lowestUsedBytesSinceTrim = Math.min(lowestUsedBytesSinceTrim, used);
-        if (used <= ceiling || used < lowestUsedBytesSinceTrim + TRIM_STEP_BYTES) {
-            return used;
+    private long trimAndMeasureUsedBytes(long newCeilingBytes) {
+        long measuredBytes = usedBytes.getAsLong();
+        lowestUsedBytesSinceTrim = Math.min(lowestUsedBytesSinceTrim, measuredBytes);
+        if (measuredBytes <= newCeilingBytes || measuredBytes < lowestUsedBytesSinceTrim + GROWTH_BETWEEN_TRIMS_BYTES) {
+            return measuredBytes;
         }
-        lowestUsedBytesSinceTrim = trimNativeHeap.getAsBoolean() ? usedBytes.getAsLong() : used;
+        lowestUsedBytesSinceTrim = trimNativeHeap.getAsBoolean() ? usedBytes.getAsLong() : measuredBytes;
         return lowestUsedBytesSinceTrim;
     }
 }

@@ -3,7 +3,7 @@ package io.redpoll.platform.process;
 /// Room under a [MemoryCeiling] for the next step of a buffer that grows. Used by one thread at a time.
 public final class MemoryReservation implements AutoCloseable {
     /// Smaller steps are always allowed: the margin of the ceiling covers them.
-    private static final int RESERVED_STEP_BYTES_MIN = 1 << 20;
+    private static final int RESERVATION_STEP_BYTES_MIN = 1 << 20;
 
     private final MemoryCeiling ceiling;
     private long reservedBytes;
@@ -15,7 +15,7 @@ public final class MemoryReservation implements AutoCloseable {
     /// Reserves room for the next step. Releases the previous step, whose memory must be filled by now.
     ///
     /// @return false if there is no room
-    public boolean tryReserveNextStep(long bytes) {
+    public boolean releaseAndTryReserve(long bytes) {
         close();
         return tryGrowTo(bytes);
     }
@@ -24,7 +24,7 @@ public final class MemoryReservation implements AutoCloseable {
     ///
     /// @return false if there is no room; the reservation stays as it was
     public boolean tryGrowTo(long bytes) {
-        if (bytes - reservedBytes < RESERVED_STEP_BYTES_MIN) {
+        if (bytes - reservedBytes < RESERVATION_STEP_BYTES_MIN) {
             return true;
         }
         boolean fits = ceiling.tryReserve(bytes - reservedBytes);

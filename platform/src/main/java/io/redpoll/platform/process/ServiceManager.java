@@ -43,25 +43,25 @@ public final class ServiceManager {
                         1, Thread.ofPlatform().name("systemd").daemon().factory(), EpollIoHandler.newFactory());
     }
 
-    /// Creates an instance for a value of the directive `supervised`. With `systemd` and `auto`, it sends messages if
-    /// systemd has started this process.
-    public static ServiceManager of(String supervised) {
-        return of(supervised, System.getenv());
+    /// Creates an instance for a value of the directive `supervisedMode`. With `systemd` and `auto`, it sends
+    /// messages if systemd has started this process.
+    public static ServiceManager of(String supervisedMode) {
+        return of(supervisedMode, System.getenv());
     }
 
-    /// Whether systemd has started this process, and `supervised` allows messages to it.
-    public static boolean isSupervisedBySystemd(String supervised) {
-        return isSupervisedBySystemd(supervised, System.getenv());
+    /// Whether systemd has started this process, and `supervisedMode` allows messages to it.
+    public static boolean isSupervisedBySystemd(String supervisedMode) {
+        return isSupervisedBySystemd(supervisedMode, System.getenv());
     }
 
-    private static boolean isSupervisedBySystemd(String supervised, Map<String, String> environment) {
-        return (supervised.equals("systemd") || supervised.equals("auto"))
+    private static boolean isSupervisedBySystemd(String supervisedMode, Map<String, String> environment) {
+        return (supervisedMode.equals("systemd") || supervisedMode.equals("auto"))
                 && !environment.getOrDefault("NOTIFY_SOCKET", "").isEmpty()
                 && Epoll.isAvailable();
     }
 
-    static ServiceManager of(String supervised, Map<String, String> environment) {
-        if (!isSupervisedBySystemd(supervised, environment)) {
+    static ServiceManager of(String supervisedMode, Map<String, String> environment) {
+        if (!isSupervisedBySystemd(supervisedMode, environment)) {
             return new ServiceManager(environment, null);
         }
         var path = environment.getOrDefault("NOTIFY_SOCKET", "");
@@ -71,9 +71,9 @@ public final class ServiceManager {
                 environment, new DomainSocketAddress(path.startsWith("@") ? "\0" + path.substring(1) : path));
     }
 
-    /// Whether `supervised` names a service manager that did not start this process, or that is not supported.
-    public static boolean isSupervisorMissing(String supervised) {
-        return !supervised.equals("no") && !supervised.equals("auto") && !isSupervisedBySystemd(supervised);
+    /// Whether `supervisedMode` names a service manager that did not start this process, or that is not supported.
+    public static boolean isSupervisorMissing(String supervisedMode) {
+        return !supervisedMode.equals("no") && !supervisedMode.equals("auto") && !isSupervisedBySystemd(supervisedMode);
     }
 
     /// Whether messages are sent to systemd.
@@ -84,63 +84,67 @@ public final class ServiceManager {
     /// Reports the progress of startup or shutdown, at once and then every 5 s, which extends systemd's timeout. Also
     /// reports that the process is alive, as often as `WatchdogSec` in the unit requires.
     ///
-    /// @param progress returns one line for `systemctl status` during startup or shutdown; empty at other times
+    /// @param progressText returns one line for `systemctl status` during startup or shutdown; empty at other
+    ///     times
     /// @param isAlive whether the process is healthy; false makes systemd restart it
-    public void startReporting(Supplier<String> progress, BooleanSupplier isAlive) {
-        var reporting = eventLoop;
-        if (reporting == null) {
+    public void startReporting(Supplier<String> progressText, BooleanSupplier isAlive) {
+        var reportingLoop = eventLoop;
+        if (reportingLoop == null) {
             return;
         }
-        reportProgress(progress.get());
-        reporting.scheduleAtFixedRate(
-                () -> reportProgress(progress.get()), REPORT_PERIOD_SECONDS, REPORT_PERIOD_SECONDS, TimeUnit.SECONDS);
-        long watchdogUs = watchdogTimeoutUs();
-        if (watchdogUs > 0) {
-            reporting.scheduleAtFixedRate(
+        reportProgress(progressText.get());
+        reportingLoop.scheduleAtFixedRate(
+                () -> reportProgress(progressText.get()),
+                REPORT_PERIOD_SECONDS,
+                REPORT_PERIOD_SECONDS,
+                TimeUnit.SECONDS);
+        long watchdogPeriodUs = watchdogTimeoutUs();
+        if (watchdogPeriodUs > 0) {
+            reportingLoop.scheduleAtFixedRate(
                     () -> {
                         if (isAlive.getAsBoolean()) {
-                            send("WATCHDOG=1");
+                            sendToSystemd("WATCHDOG=1");
                         }
                     },
                     0,
-                    watchdogUs / 2,
+                    watchdogPeriodUs / 2,
                     TimeUnit.MICROSECONDS);
         }
     }
 
     private void reportProgress(String progress) {
         if (!progress.isEmpty()) {
-            send("STATUS=" + progress + "\nEXTEND_TIMEOUT_USEC=" + TIMEOUT_EXTENSION_US);
+            sendToSystemd("STATUS=" + progress + "\nEXTEND_TIMEOUT_USEC=" + TIMEOUT_EXTENSION_US);
         }
     }
 
     /// 0 if there is no watchdog, or if it is meant for another process.
     private long watchdogTimeoutUs() {
-        var pid = environment.getOrDefault("WATCHDOG_PID", "");
-        boolean isForUs = pid.isEmpty()
-                || pid.equals(Long.toString(ProcessHandle.current().pid()));
-        return isForUs ? Long.parseLong(environment.getOrDefault("WATCHDOG_USEC", "0")) : 0;
+        var watchdogPid = environment.getOrDefault("WATCHDOG_PID", "");
+        boolean isForThisProcess = watchdogPid.isEmpty()
+                || watchdogPid.equals(Long.toString(ProcessHandle.current().pid()));
+        return isForThisProcess ? Long.parseLong(environment.getOrDefault("WATCHDOG_USEC", "0")) : 0;
     }
 
     /// Reports that the process is ready, so that systemd starts units that wait for it.
     public void reportReady(String status) {
         isReady = true;
-        send("READY=1\nSTATUS=" + status);
+        sendToSystemd("READY=1\nSTATUS=" + status);
     }
 
     /// Reports the shutdown. Returns when systemd has the message, at the latest after a second.
     public void reportStopping() {
         if (isReady) {
-            send("STOPPING=1\nSTATUS=Ending");
+            sendToSystemd("STOPPING=1\nSTATUS=Ending");
         }
-        var sending = eventLoop;
-        if (sending != null) {
-            sending.submit(() -> {}).awaitUninterruptibly(SEND_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        var sendingLoop = eventLoop;
+        if (sendingLoop != null) {
+            sendingLoop.submit(() -> {}).awaitUninterruptibly(SEND_TIMEOUT_SECONDS, TimeUnit.SECONDS);
         }
     }
 
     /// Connects for each message, because systemd may have been restarted since the last one.
-    private void send(String message) {
+    private void sendToSystemd(String message) {
         if (eventLoop == null) {
             return;
         }

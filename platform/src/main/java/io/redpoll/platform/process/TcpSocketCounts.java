@@ -17,9 +17,9 @@ public final class TcpSocketCounts {
         return readOrZero(ipv4Counters, "TCP:", "inuse ") + readOrZero(ipv6Counters, "TCP6:", "inuse ");
     }
 
-    private static long readOrZero(KernelCounters file, String line, String field) {
+    private static long readOrZero(KernelCounters counters, String linePrefix, String fieldLabel) {
         try {
-            return file.read(line, field);
+            return counters.readCounter(linePrefix, fieldLabel);
         } catch (UncheckedIOException missing) {
             return 0;
         }

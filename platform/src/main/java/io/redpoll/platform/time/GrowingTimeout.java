@@ -8,12 +8,12 @@ public final class GrowingTimeout {
     private int factor = 1;
 
     /// The timeout for the next request, in the unit of the argument.
-    public long scale(long baseTimeout) {
+    public long scaledTimeout(long baseTimeout) {
         return baseTimeout * factor;
     }
 
     /// Called when a request has timed out.
-    public void grow() {
+    public void doubleUpToLimit() {
         factor = Math.min(FACTOR_MAX, 2 * factor);
     }
 

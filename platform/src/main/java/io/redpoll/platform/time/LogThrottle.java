@@ -5,26 +5,26 @@ import java.util.concurrent.TimeUnit;
 
 /// Limits how much is logged in a minute, so that clients cannot fill the disk with a log. Safe for any thread.
 public final class LogThrottle {
-    private static final long INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
+    private static final long REFILL_INTERVAL_NS = TimeUnit.MINUTES.toNanos(1);
 
     private final MonotonicClock clock;
-    private final int permitsMax;
+    private final int permitsPerMinute;
 
     @GuardedBy("this")
     private long refillAtNs;
 
     @GuardedBy("this")
-    private int permits;
+    private int availablePermits;
 
     /// Allows one warning a minute.
     public LogThrottle(MonotonicClock clock) {
         this(clock, 1);
     }
 
-    /// @param permitsMax the lines or bytes for each minute
-    public LogThrottle(MonotonicClock clock, int permitsMax) {
+    /// @param permitsPerMinute the lines or bytes for each minute
+    public LogThrottle(MonotonicClock clock, int permitsPerMinute) {
         this.clock = clock;
-        this.permitsMax = permitsMax;
+        this.permitsPerMinute = permitsPerMinute;
         this.refillAtNs = clock.nowNs();
     }
 
@@ -37,13 +37,13 @@ public final class LogThrottle {
     public synchronized boolean tryAcquire(int permitCount) {
         long nowNs = clock.nowNs();
         if (nowNs - refillAtNs >= 0) {
-            refillAtNs = nowNs + INTERVAL_NS;
-            permits = permitsMax;
+            refillAtNs = nowNs + REFILL_INTERVAL_NS;
+            availablePermits = permitsPerMinute;
         }
-        if (permitCount > permits) {
+        if (permitCount > availablePermits) {
             return false;
         }
-        permits -= permitCount;
+        availablePermits -= permitCount;
         return true;
     }
 }

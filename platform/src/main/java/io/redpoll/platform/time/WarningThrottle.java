@@ -14,7 +14,7 @@ public final class WarningThrottle implements Filter {
     private static final String SUPPRESSION_NOTICE =
             " (too many such warnings: further ones are dropped for up to a minute)";
 
-    private record Throttles(LogThrottle lines, LogThrottle suppressionNotices) {}
+    private record Throttles(LogThrottle lineThrottle, LogThrottle noticeThrottle) {}
 
     private final MonotonicClock clock;
     private final Map<String, Throttles> throttlesByLogger = new ConcurrentHashMap<>();
@@ -24,20 +24,20 @@ public final class WarningThrottle implements Filter {
     }
 
     @Override
-    public boolean isLoggable(LogRecord entry) {
-        if (entry.getLevel().intValue() < Level.WARNING.intValue()) {
+    public boolean isLoggable(LogRecord logRecord) {
+        if (logRecord.getLevel().intValue() < Level.WARNING.intValue()) {
             return true;
         }
         var throttles = throttlesByLogger.computeIfAbsent(
-                String.valueOf(entry.getLoggerName()),
+                String.valueOf(logRecord.getLoggerName()),
                 _ -> new Throttles(new LogThrottle(clock, LINES_PER_MINUTE_MAX), new LogThrottle(clock)));
-        if (throttles.lines().tryAcquire()) {
+        if (throttles.lineThrottle().tryAcquire()) {
             return true;
         }
-        if (!throttles.suppressionNotices().tryAcquire()) {
+        if (!throttles.noticeThrottle().tryAcquire()) {
             return false;
         }
-        entry.setMessage(entry.getMessage() + SUPPRESSION_NOTICE);
+        logRecord.setMessage(logRecord.getMessage() + SUPPRESSION_NOTICE);
         return true;
     }
 }

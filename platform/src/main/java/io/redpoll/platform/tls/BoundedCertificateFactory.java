@@ -33,12 +33,12 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
 
     /// The JDK caches 750 certificates, and no garbage collection frees them until the heap is full. So the cache is
     /// cleared after this many bytes, which take up to 70 times as much when they are parsed.
-    private static final int CACHED_BYTES_MAX = 64 << 10;
+    private static final int JDK_CACHE_BYTES_MAX = 64 << 10;
 
-    private static final AtomicLong PARSED_BYTES = new AtomicLong();
+    private static final AtomicLong BYTES_PARSED_SINCE_CACHE_CLEAR = new AtomicLong();
 
     /// Applies the limits to the whole process. Further calls have no effect.
-    static void install() {
+    static void installAsFirstProvider() {
         Security.insertProviderAt(new FirstProvider(), 1);
     }
 
@@ -62,14 +62,14 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
         }
         var encoded = decodeIfPem(received.readAllBytes());
         CertificateShape.check(encoded);
-        if (PARSED_BYTES.addAndGet(encoded.length) > CACHED_BYTES_MAX) {
-            PARSED_BYTES.set(0);
-            clearCache();
+        if (BYTES_PARSED_SINCE_CACHE_CLEAR.addAndGet(encoded.length) > JDK_CACHE_BYTES_MAX) {
+            BYTES_PARSED_SINCE_CACHE_CLEAR.set(0);
+            clearJdkCertificateCache();
         }
         return new CompactCertificate(parseTrusted(encoded).getEncoded());
     }
 
-    private static void clearCache() {
+    private static void clearJdkCertificateCache() {
         try {
             jdkFactory().generateCertificate(null);
         } catch (CertificateException expected) {
@@ -82,9 +82,9 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
         if (received.length == 0 || received[0] != '-') {
             return received;
         }
-        try (var pem = new PemReader(new StringReader(new String(received, StandardCharsets.US_ASCII)))) {
-            var block = pem.readPemObject();
-            return block == null ? received : block.getContent();
+        try (var pemReader = new PemReader(new StringReader(new String(received, StandardCharsets.US_ASCII)))) {
+            var pemBlock = pemReader.readPemObject();
+            return pemBlock == null ? received : pemBlock.getContent();
         } catch (IOException | DecoderException invalid) {
             throw new CertificateException(invalid);
         }
@@ -115,13 +115,14 @@ final class BoundedCertificateFactory extends CertificateFactorySpi {
 
         FirstProvider() {
             super("RedpollCertificates", "1", "limits the certificates of peers");
-            var name = BoundedCertificateFactory.class.getName();
-            putService(new Service(this, "CertificateFactory", CERTIFICATE_TYPE, name, List.of(), Map.of()) {
-                @Override
-                public Object newInstance(Object unused) {
-                    return new BoundedCertificateFactory();
-                }
-            });
+            var factoryClassName = BoundedCertificateFactory.class.getName();
+            putService(
+                    new Service(this, "CertificateFactory", CERTIFICATE_TYPE, factoryClassName, List.of(), Map.of()) {
+                        @Override
+                        public Object newInstance(Object unused) {
+                            return new BoundedCertificateFactory();
+                        }
+                    });
         }
     }
 }

@@ -14,18 +14,18 @@ final class CertificateChains {
     /// Returns the file's first certificate, followed by its issuers in order. As in OpenSSL, intermediate certificates
     /// that the file lacks are taken from the authorities.
     static List<X509Certificate> buildChain(List<X509Certificate> fileCertificates, List<X509Certificate> authorities) {
-        var candidates = new ArrayList<>(fileCertificates);
+        var candidateIssuers = new ArrayList<>(fileCertificates);
         authorities.stream()
                 .filter(authority -> !isSelfIssued(authority))
                 .sorted(Comparator.comparing(X509Certificate::getNotAfter).reversed())
-                .forEach(candidates::add);
+                .forEach(candidateIssuers::add);
         var chain = new ArrayList<X509Certificate>();
-        var next = Optional.of(fileCertificates.getFirst());
-        while (next.isPresent()) {
-            var certificate = next.get();
+        var nextInChain = Optional.of(fileCertificates.getFirst());
+        while (nextInChain.isPresent()) {
+            var certificate = nextInChain.get();
             chain.add(certificate);
-            candidates.removeIf(certificate::equals);
-            next = candidates.stream()
+            candidateIssuers.removeIf(certificate::equals);
+            nextInChain = candidateIssuers.stream()
                     .filter(issuer -> hasIssued(issuer, certificate))
                     .findFirst();
         }

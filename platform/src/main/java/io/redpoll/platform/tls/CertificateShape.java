@@ -13,13 +13,13 @@ import java.util.stream.IntStream;
 /// cannot read beyond it either.
 final class CertificateShape {
     /// The deepest real element, the hash of the mask function of an RSA-PSS key, is at level 9.
-    static final int DEPTH_MAX = 10;
+    static final int NESTING_DEPTH_MAX = 10;
 
     /// The JDK parses no algorithms in the values of extensions, which are deeper.
     static final int EXTENSION_DEPTH_MAX = 24;
 
     /// A usual certificate has about 100, and one more for each host name.
-    static final int ELEMENTS_MAX = 2_000;
+    static final int DER_ELEMENTS_MAX = 2_000;
 
     /// The OIDs of the algorithms whose parameters are algorithms: ECDSA, RSA-PSS and RSA-OAEP. They are searched in
     /// all bytes, because the JDK descends into parameters whatever their tag is.
@@ -33,97 +33,101 @@ final class CertificateShape {
     /// Greek sigma. RFC 5280 allows 64 characters for most attributes, and 128 for a locality.
     private static final int NON_ASCII_NAME_BYTES_MAX = 256;
 
-    private static final int OCTET_STRING = 0x04;
-    private static final int OBJECT_IDENTIFIER = 0x06;
-    private static final int UTF8_STRING = 0x0c;
-    private static final int PRINTABLE_STRING = 0x13;
-    private static final int SEQUENCE = 0x30;
+    private static final int OCTET_STRING_TAG = 0x04;
+    private static final int OBJECT_IDENTIFIER_TAG = 0x06;
+    private static final int UTF8_STRING_TAG = 0x0c;
+    private static final int PRINTABLE_STRING_TAG = 0x13;
+    private static final int SEQUENCE_TAG = 0x30;
     private static final int CONSTRUCTED_BIT = 0x20;
     private static final int CONTEXT_SPECIFIC_BIT = 0x80;
     private static final int INDEFINITE_LENGTH = 0x80;
-    private static final int LENGTH_BYTES_MAX = 4;
+    private static final int LENGTH_FIELD_BYTES_MAX = 4;
 
     /// The level of the value of an extension.
     private static final int EXTENSION_VALUE_DEPTH = 6;
 
-    private final byte[] encoded;
+    private final byte[] derBytes;
     private int elementCount;
 
-    private CertificateShape(byte[] encoded) {
-        this.encoded = encoded;
+    private CertificateShape(byte[] derBytes) {
+        this.derBytes = derBytes;
     }
 
     /// @throws CertificateException if the certificate exceeds a limit, or is not DER
     static void check(byte[] encoded) throws CertificateException {
-        if (encoded.length == 0 || encoded[0] != SEQUENCE) {
+        if (encoded.length == 0 || encoded[0] != SEQUENCE_TAG) {
             throw new CertificateException("the certificate is not DER");
         }
-        var lengths = new IndefiniteLengths();
+        var indefiniteLengthCheck = new IndefiniteLengths();
         for (byte next : encoded) {
-            if (lengths.addAndCheckIfTooMany(next)) {
+            if (indefiniteLengthCheck.addAndCheckIfTooMany(next)) {
                 throw new CertificateException("the certificate is not DER");
             }
         }
-        new CertificateShape(encoded).checkElements(0, encoded.length, 1, DEPTH_MAX);
-        var bytes = new String(encoded, StandardCharsets.ISO_8859_1);
-        if (NESTING_ALGORITHM_OIDS.matcher(bytes).results().count() > NESTING_ALGORITHMS_MAX) {
+        new CertificateShape(encoded).checkElements(0, encoded.length, 1, NESTING_DEPTH_MAX);
+        var latin1Text = new String(encoded, StandardCharsets.ISO_8859_1);
+        if (NESTING_ALGORITHM_OIDS.matcher(latin1Text).results().count() > NESTING_ALGORITHMS_MAX) {
             throw new CertificateException("the certificate is nested too deeply");
         }
     }
 
-    private void checkElements(int start, int end, int depth, int depthMax) throws CertificateException {
-        int at = start;
+    private void checkElements(int startOffset, int endOffset, int depth, int depthMax) throws CertificateException {
+        int offset = startOffset;
         int previousTag = 0;
-        while (end - at >= 2) {
-            int tag = encoded[at++] & 0xff;
-            long length = encoded[at++] & 0xff;
+        while (endOffset - offset >= 2) {
+            int tag = derBytes[offset++] & 0xff;
+            long length = derBytes[offset++] & 0xff;
             // The JDK joins the parts of a constructed string, so they could hide any elements.
             if ((length == INDEFINITE_LENGTH && (tag & CONSTRUCTED_BIT) != 0)
-                    || tag == (CONSTRUCTED_BIT | OCTET_STRING)) {
+                    || tag == (CONSTRUCTED_BIT | OCTET_STRING_TAG)) {
                 throw new CertificateException("the certificate is not DER");
             }
             if (length >= INDEFINITE_LENGTH) {
-                int lengthBytes = (int) length - INDEFINITE_LENGTH;
-                if (lengthBytes > Math.min(LENGTH_BYTES_MAX, end - at)) {
+                int lengthFieldBytes = (int) length - INDEFINITE_LENGTH;
+                if (lengthFieldBytes > Math.min(LENGTH_FIELD_BYTES_MAX, endOffset - offset)) {
                     return;
                 }
                 length = 0;
-                for (int i = 0; i < lengthBytes; i++) {
-                    length = length << 8 | (encoded[at++] & 0xff);
+                for (int i = 0; i < lengthFieldBytes; i++) {
+                    length = length << 8 | (derBytes[offset++] & 0xff);
                 }
             }
-            if (length > end - at) {
+            if (length > endOffset - offset) {
                 return;
             }
             if (depth > depthMax) {
                 throw new CertificateException("the certificate is nested too deeply");
             }
-            if (++elementCount > ELEMENTS_MAX) {
-                throw new CertificateException("the certificate has more than " + ELEMENTS_MAX + " elements");
+            if (++elementCount > DER_ELEMENTS_MAX) {
+                throw new CertificateException("the certificate has more than " + DER_ELEMENTS_MAX + " elements");
             }
-            if (previousTag == OBJECT_IDENTIFIER && (tag == UTF8_STRING || tag == PRINTABLE_STRING)) {
-                checkNameAttributeLength(at, at + (int) length);
+            if (previousTag == OBJECT_IDENTIFIER_TAG && (tag == UTF8_STRING_TAG || tag == PRINTABLE_STRING_TAG)) {
+                checkNameAttributeLength(offset, offset + (int) length);
             }
             previousTag = tag;
-            checkContent(tag, at, at + (int) length, depth, depthMax);
-            at += (int) length;
+            checkContent(tag, offset, offset + (int) length, depth, depthMax);
+            offset += (int) length;
         }
     }
 
-    private void checkNameAttributeLength(int start, int end) throws CertificateException {
-        if (end - start > NON_ASCII_NAME_BYTES_MAX
-                && IntStream.range(start, end).anyMatch(at -> encoded[at] < 0)) {
+    private void checkNameAttributeLength(int startOffset, int endOffset) throws CertificateException {
+        if (endOffset - startOffset > NON_ASCII_NAME_BYTES_MAX
+                && IntStream.range(startOffset, endOffset).anyMatch(at -> derBytes[at] < 0)) {
             throw new CertificateException("a name in the certificate is too long");
         }
     }
 
-    private void checkContent(int tag, int start, int end, int depth, int depthMax) throws CertificateException {
+    private void checkContent(int tag, int startOffset, int endOffset, int depth, int depthMax)
+            throws CertificateException {
         // In the parameters of algorithms, the JDK also descends into tagged elements that claim to be primitive.
-        boolean isParameter = depthMax == DEPTH_MAX && (tag & CONTEXT_SPECIFIC_BIT) != 0;
-        if ((tag & CONSTRUCTED_BIT) != 0 || isParameter) {
-            checkElements(start, end, depth + 1, depthMax);
-        } else if (tag == OCTET_STRING && depth == EXTENSION_VALUE_DEPTH && start < end && encoded[start] == SEQUENCE) {
-            checkElements(start, end, depth + 1, EXTENSION_DEPTH_MAX);
+        boolean isAlgorithmParameter = depthMax == NESTING_DEPTH_MAX && (tag & CONTEXT_SPECIFIC_BIT) != 0;
+        if ((tag & CONSTRUCTED_BIT) != 0 || isAlgorithmParameter) {
+            checkElements(startOffset, endOffset, depth + 1, depthMax);
+        } else if (tag == OCTET_STRING_TAG
+                && depth == EXTENSION_VALUE_DEPTH
+                && startOffset < endOffset
+                && derBytes[startOffset] == SEQUENCE_TAG) {
+            checkElements(startOffset, endOffset, depth + 1, EXTENSION_DEPTH_MAX);
         }
     }
 }

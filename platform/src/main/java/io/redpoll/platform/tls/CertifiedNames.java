@@ -15,8 +15,8 @@ final class CertifiedNames {
     private CertifiedNames() {}
 
     /// The user name of this kind in the certificate; null if the certificate has no such name.
-    static @Nullable String userNameOf(X509Certificate certificate, ClientName kind) {
-        return switch (kind) {
+    static @Nullable String userNameOf(X509Certificate certificate, ClientName nameSource) {
+        return switch (nameSource) {
             case OFF -> null;
             case CN -> commonName(certificate);
             case URI -> firstUriName(certificate);
@@ -38,10 +38,10 @@ final class CertifiedNames {
 
     private static @Nullable String firstUriName(X509Certificate certificate) {
         try {
-            var names = certificate.getSubjectAlternativeNames();
-            return names == null
+            var alternativeNames = certificate.getSubjectAlternativeNames();
+            return alternativeNames == null
                     ? null
-                    : names.stream()
+                    : alternativeNames.stream()
                             .filter(name -> name.getFirst().equals(URI_NAME_TYPE))
                             .map(name -> String.valueOf(name.get(1)))
                             .findFirst()

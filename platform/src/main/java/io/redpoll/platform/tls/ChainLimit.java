@@ -18,22 +18,22 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// subject.
 final class ChainLimit extends X509ExtendedTrustManager {
     /// Certificates that nothing verifies may follow the valid ones, and a session keeps an object for each.
-    static final int CERTIFICATES_MAX = 10;
+    static final int CHAIN_LENGTH_MAX = 10;
 
     /// An authority may have a second certificate that another authority has signed.
     static final int CERTIFICATES_PER_SUBJECT_MAX = 2;
 
     private static final String RSA_PSS_ALGORITHM = "RSASSA-PSS";
 
-    private final X509ExtendedTrustManager validator;
+    private final X509ExtendedTrustManager delegate;
 
-    ChainLimit(X509ExtendedTrustManager validator) {
-        this.validator = validator;
+    ChainLimit(X509ExtendedTrustManager delegate) {
+        this.delegate = delegate;
     }
 
     private static X509Certificate[] requireWithinLimits(X509Certificate[] chain) throws CertificateException {
-        if (chain.length > CERTIFICATES_MAX) {
-            throw new CertificateException("the chain has more than " + CERTIFICATES_MAX + " certificates");
+        if (chain.length > CHAIN_LENGTH_MAX) {
+            throw new CertificateException("the chain has more than " + CHAIN_LENGTH_MAX + " certificates");
         }
         var subjects = Arrays.stream(chain)
                 .distinct()
@@ -48,7 +48,7 @@ final class ChainLimit extends X509ExtendedTrustManager {
             requireKnownAlgorithm(certificate.getPublicKey().getAlgorithm());
             requireKnownAlgorithm(certificate.getSigAlgName());
             if (certificate.getSigAlgName().equals(RSA_PSS_ALGORITHM) && certificate.getSigAlgParams() != null) {
-                requireKnownAlgorithm(digestOfPss(certificate.getSigAlgParams()));
+                requireKnownAlgorithm(pssDigestAlgorithm(certificate.getSigAlgParams()));
             }
         }
         return chain;
@@ -61,10 +61,10 @@ final class ChainLimit extends X509ExtendedTrustManager {
         }
     }
 
-    private static String digestOfPss(byte[] encoded) throws CertificateException {
+    private static String pssDigestAlgorithm(byte[] encodedParameters) throws CertificateException {
         try {
             var parameters = AlgorithmParameters.getInstance(RSA_PSS_ALGORITHM);
-            parameters.init(encoded);
+            parameters.init(encodedParameters);
             return parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm();
         } catch (IOException | GeneralSecurityException e) {
             throw new CertificateException("a certificate of the chain has invalid parameters", e);
@@ -72,37 +72,41 @@ final class ChainLimit extends X509ExtendedTrustManager {
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        validator.checkClientTrusted(requireWithinLimits(chain), type);
+    public void checkClientTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        delegate.checkClientTrusted(requireWithinLimits(chain), authType);
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        validator.checkClientTrusted(requireWithinLimits(chain), type, socket);
+    public void checkClientTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        delegate.checkClientTrusted(requireWithinLimits(chain), authType, socket);
     }
 
     @Override
-    public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        validator.checkClientTrusted(requireWithinLimits(chain), type, engine);
+    public void checkClientTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        delegate.checkClientTrusted(requireWithinLimits(chain), authType, engine);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
-        validator.checkServerTrusted(requireWithinLimits(chain), type);
+    public void checkServerTrusted(X509Certificate[] chain, String authType) throws CertificateException {
+        delegate.checkServerTrusted(requireWithinLimits(chain), authType);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, Socket socket) throws CertificateException {
-        validator.checkServerTrusted(requireWithinLimits(chain), type, socket);
+    public void checkServerTrusted(X509Certificate[] chain, String authType, Socket socket)
+            throws CertificateException {
+        delegate.checkServerTrusted(requireWithinLimits(chain), authType, socket);
     }
 
     @Override
-    public void checkServerTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
-        validator.checkServerTrusted(requireWithinLimits(chain), type, engine);
+    public void checkServerTrusted(X509Certificate[] chain, String authType, SSLEngine engine)
+            throws CertificateException {
+        delegate.checkServerTrusted(requireWithinLimits(chain), authType, engine);
     }
 
     @Override
     public X509Certificate[] getAcceptedIssuers() {
-        return validator.getAcceptedIssuers();
+        return delegate.getAcceptedIssuers();
     }
 }

@@ -49,8 +49,8 @@ final class Ciphers {
 
     private Ciphers() {}
 
-    private static void defineGroup(String suitePattern, String... names) {
-        for (var name : names) {
+    private static void defineGroup(String suitePattern, String... groupNames) {
+        for (var name : groupNames) {
             SUITE_PATTERNS_BY_GROUP.put(name, Pattern.compile(suitePattern));
         }
     }
@@ -58,78 +58,83 @@ final class Ciphers {
     /// The suites of TLS 1.2 and earlier to offer, in order.
     ///
     /// @param cipherList for instance `DEFAULT:!AES128-SHA`; empty for all
-    /// @param available suites by their names in Java
+    /// @param availableSuites suites by their names in Java
     /// @throws IllegalArgumentException with the word that is not valid
-    static List<String> selectTls12Suites(String cipherList, List<String> available) {
-        var chosen = selectTls12SuitesOrEmpty(cipherList, available);
-        if (chosen.isEmpty()) {
-            throw new IllegalArgumentException(
-                    "tls-ciphers: none of these is offered, but " + joinOpenSslNames(indexByOpenSslName(available)));
+    static List<String> selectTls12Suites(String cipherList, List<String> availableSuites) {
+        var chosenSuites = selectTls12SuitesOrEmpty(cipherList, availableSuites);
+        if (chosenSuites.isEmpty()) {
+            throw new IllegalArgumentException("tls-ciphers: none of these is offered, but "
+                    + joinOpenSslNames(indexByOpenSslName(availableSuites)));
         }
-        return chosen;
+        return chosenSuites;
     }
 
     /// Like [#selectTls12Suites], but empty if none of the suites is available.
-    static List<String> selectTls12SuitesOrEmpty(String cipherList, List<String> available) {
-        var all = indexByOpenSslName(available);
-        var chosen = new ArrayList<String>();
-        var banned = new HashSet<String>();
+    static List<String> selectTls12SuitesOrEmpty(String cipherList, List<String> availableSuites) {
+        var suitesByOpenSslName = indexByOpenSslName(availableSuites);
+        var chosenSuites = new ArrayList<String>();
+        var bannedSuites = new HashSet<String>();
         for (var word : (cipherList.isBlank() ? "DEFAULT" : cipherList).split("[:, ]+|(?=@)", -1)) {
             if (word.equals("@STRENGTH")) {
-                chosen.sort(Comparator.comparing(suite -> suite.contains("_128_")));
+                chosenSuites.sort(Comparator.comparing(suite -> suite.contains("_128_")));
             } else if (word.startsWith("!")) {
-                banned.addAll(resolveSuites(word, word.substring(1), all));
+                bannedSuites.addAll(resolveSuites(word, word.substring(1), suitesByOpenSslName));
             } else if (word.startsWith("-")) {
-                chosen.removeAll(resolveSuites(word, word.substring(1), all));
+                chosenSuites.removeAll(resolveSuites(word, word.substring(1), suitesByOpenSslName));
             } else if (word.startsWith("+")) {
-                chosen.sort(Comparator.comparing(resolveSuites(word, word.substring(1), all)::contains));
+                chosenSuites.sort(
+                        Comparator.comparing(resolveSuites(word, word.substring(1), suitesByOpenSslName)::contains));
             } else if (!word.matches("|@SECLEVEL=[0-2]")) {
-                resolveSuites(word, word, all).stream()
-                        .filter(suite -> !chosen.contains(suite))
-                        .forEachOrdered(chosen::add);
+                resolveSuites(word, word, suitesByOpenSslName).stream()
+                        .filter(suite -> !chosenSuites.contains(suite))
+                        .forEachOrdered(chosenSuites::add);
             }
         }
-        chosen.removeAll(banned);
-        return List.copyOf(chosen);
+        chosenSuites.removeAll(bannedSuites);
+        return List.copyOf(chosenSuites);
     }
 
-    private static List<String> resolveSuites(String word, String operand, Map<String, String> all) {
-        var name = Ascii.toUpperCase(operand);
-        var suite = all.get(name);
+    private static List<String> resolveSuites(
+            String cipherListEntry, String suiteOrGroupName, Map<String, String> suitesByOpenSslName) {
+        var name = Ascii.toUpperCase(suiteOrGroupName);
+        var suite = suitesByOpenSslName.get(name);
         if (suite != null) {
             return List.of(suite);
         }
-        return SUITE_NAME_PATTERN.matcher(name).matches() ? List.of() : suitesInAllGroups(word, name, all);
+        return SUITE_NAME_PATTERN.matcher(name).matches()
+                ? List.of()
+                : suitesInAllGroups(cipherListEntry, name, suitesByOpenSslName);
     }
 
     /// The suites that belong to all of the groups, whose names are joined by `+`.
-    private static List<String> suitesInAllGroups(String word, String groups, Map<String, String> all) {
-        var suites = new ArrayList<>(all.values());
-        for (var name : groups.split("\\+", -1)) {
-            var group = SUITE_PATTERNS_BY_GROUP.get(name);
-            if (group == null) {
-                throw new IllegalArgumentException(
-                        "tls-ciphers: '" + word + "' is not supported; there are " + joinOpenSslNames(all));
+    private static List<String> suitesInAllGroups(
+            String cipherListEntry, String plusSeparatedGroups, Map<String, String> suitesByOpenSslName) {
+        var suites = new ArrayList<>(suitesByOpenSslName.values());
+        for (var name : plusSeparatedGroups.split("\\+", -1)) {
+            var groupPattern = SUITE_PATTERNS_BY_GROUP.get(name);
+            if (groupPattern == null) {
+                throw new IllegalArgumentException("tls-ciphers: '" + cipherListEntry + "' is not supported; there are "
+                        + joinOpenSslNames(suitesByOpenSslName));
             }
-            suites.removeIf(suite -> !group.matcher(suite).matches());
+            suites.removeIf(suite -> !groupPattern.matcher(suite).matches());
         }
         return suites;
     }
 
-    private static String joinOpenSslNames(Map<String, String> all) {
-        return String.join(":", all.keySet());
+    private static String joinOpenSslNames(Map<String, String> suitesByOpenSslName) {
+        return String.join(":", suitesByOpenSslName.keySet());
     }
 
-    private static Map<String, String> indexByOpenSslName(List<String> available) {
-        var all = new LinkedHashMap<String, String>();
-        for (var suite : available) {
+    private static Map<String, String> indexByOpenSslName(List<String> availableSuites) {
+        var suitesByOpenSslName = new LinkedHashMap<String, String>();
+        for (var suite : availableSuites) {
             if (suite.startsWith("TLS_")
                     && suite.contains("_WITH_")
                     && !INSECURE_SUITE_PATTERN.matcher(suite).matches()) {
-                all.put(openSslName(suite), suite);
+                suitesByOpenSslName.put(openSslName(suite), suite);
             }
         }
-        return all;
+        return suitesByOpenSslName;
     }
 
     /// Converts, for instance, `TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256` to `ECDHE-RSA-AES128-GCM-SHA256`.
@@ -145,24 +150,24 @@ final class Ciphers {
     /// The suites of TLS 1.3 to offer, in order.
     ///
     /// @param cipherList for instance `TLS_AES_128_GCM_SHA256:TLS_AES_256_GCM_SHA384`; empty for all
-    /// @param available suites by their names in Java, which are the same here
+    /// @param availableSuites suites by their names in Java, which are the same here
     /// @throws IllegalArgumentException with the unknown name
-    static List<String> selectTls13Suites(String cipherList, List<String> available) {
-        var all = available.stream()
+    static List<String> selectTls13Suites(String cipherList, List<String> availableSuites) {
+        var tls13Suites = availableSuites.stream()
                 .filter(suite -> suite.startsWith("TLS_") && !suite.contains("_WITH_"))
                 .filter(suite -> !suite.contains("SCSV"))
                 .toList();
         if (cipherList.isBlank()) {
-            return all;
+            return tls13Suites;
         }
-        var chosen = new ArrayList<String>();
+        var chosenSuites = new ArrayList<String>();
         for (var word : cipherList.trim().split("[:, ]+", -1)) {
-            if (!all.contains(word)) {
+            if (!tls13Suites.contains(word)) {
                 throw new IllegalArgumentException(
-                        "tls-ciphersuites: unknown name '" + word + "'; there are " + String.join(":", all));
+                        "tls-ciphersuites: unknown name '" + word + "'; there are " + String.join(":", tls13Suites));
             }
-            chosen.add(word);
+            chosenSuites.add(word);
         }
-        return chosen.stream().distinct().toList();
+        return chosenSuites.stream().distinct().toList();
     }
 }

@@ -23,16 +23,16 @@ import javax.security.auth.x500.X500Principal;
 final class CompactCertificate extends X509Certificate {
     private static final long serialVersionUID = 1;
 
-    private final byte[] encoded;
+    private final byte[] derBytes;
 
-    /// @param encoded bytes that the JDK has parsed before; not copied
-    CompactCertificate(byte[] encoded) {
-        this.encoded = encoded;
+    /// @param derBytes bytes that the JDK has parsed before; not copied
+    CompactCertificate(byte[] derBytes) {
+        this.derBytes = derBytes;
     }
 
-    private X509Certificate parsed() {
+    private X509Certificate parse() {
         try {
-            return BoundedCertificateFactory.parseTrusted(encoded);
+            return BoundedCertificateFactory.parseTrusted(derBytes);
         } catch (CertificateException invalid) {
             throw new IllegalStateException(invalid);
         }
@@ -40,147 +40,147 @@ final class CompactCertificate extends X509Certificate {
 
     @Override
     public byte[] getEncoded() {
-        return encoded.clone();
+        return derBytes.clone();
     }
 
     @Override
     public void checkValidity() throws CertificateExpiredException, CertificateNotYetValidException {
-        parsed().checkValidity();
+        parse().checkValidity();
     }
 
     @Override
     public void checkValidity(Date date) throws CertificateExpiredException, CertificateNotYetValidException {
-        parsed().checkValidity(date);
+        parse().checkValidity(date);
     }
 
     @Override
     public int getVersion() {
-        return parsed().getVersion();
+        return parse().getVersion();
     }
 
     @Override
     public BigInteger getSerialNumber() {
-        return parsed().getSerialNumber();
+        return parse().getSerialNumber();
     }
 
     @Override
     @SuppressWarnings("deprecation")
     public Principal getIssuerDN() {
-        return parsed().getIssuerDN();
+        return parse().getIssuerDN();
     }
 
     @Override
     @SuppressWarnings("deprecation")
     public Principal getSubjectDN() {
-        return parsed().getSubjectDN();
+        return parse().getSubjectDN();
     }
 
     @Override
     public X500Principal getIssuerX500Principal() {
-        return parsed().getIssuerX500Principal();
+        return parse().getIssuerX500Principal();
     }
 
     @Override
     public X500Principal getSubjectX500Principal() {
-        return parsed().getSubjectX500Principal();
+        return parse().getSubjectX500Principal();
     }
 
     @Override
     public Date getNotBefore() {
-        return parsed().getNotBefore();
+        return parse().getNotBefore();
     }
 
     @Override
     public Date getNotAfter() {
-        return parsed().getNotAfter();
+        return parse().getNotAfter();
     }
 
     @Override
     public byte[] getTBSCertificate() throws CertificateEncodingException {
-        return parsed().getTBSCertificate();
+        return parse().getTBSCertificate();
     }
 
     @Override
     public byte[] getSignature() {
-        return parsed().getSignature();
+        return parse().getSignature();
     }
 
     @Override
     public String getSigAlgName() {
-        return parsed().getSigAlgName();
+        return parse().getSigAlgName();
     }
 
     @Override
     public String getSigAlgOID() {
-        return parsed().getSigAlgOID();
+        return parse().getSigAlgOID();
     }
 
     @Override
     public byte[] getSigAlgParams() {
-        return parsed().getSigAlgParams();
+        return parse().getSigAlgParams();
     }
 
     @Override
     public boolean[] getIssuerUniqueID() {
-        return parsed().getIssuerUniqueID();
+        return parse().getIssuerUniqueID();
     }
 
     @Override
     public boolean[] getSubjectUniqueID() {
-        return parsed().getSubjectUniqueID();
+        return parse().getSubjectUniqueID();
     }
 
     @Override
     public boolean[] getKeyUsage() {
-        return parsed().getKeyUsage();
+        return parse().getKeyUsage();
     }
 
     @Override
     public int getBasicConstraints() {
-        return parsed().getBasicConstraints();
+        return parse().getBasicConstraints();
     }
 
     @Override
     public PublicKey getPublicKey() {
-        return parsed().getPublicKey();
+        return parse().getPublicKey();
     }
 
     @Override
     public void verify(PublicKey key)
             throws CertificateException, NoSuchAlgorithmException, InvalidKeyException, NoSuchProviderException,
                     SignatureException {
-        parsed().verify(key);
+        parse().verify(key);
     }
 
     @Override
     public void verify(PublicKey key, String provider)
             throws CertificateException, NoSuchAlgorithmException, InvalidKeyException, NoSuchProviderException,
                     SignatureException {
-        parsed().verify(key, provider);
+        parse().verify(key, provider);
     }
 
     @Override
     public boolean hasUnsupportedCriticalExtension() {
-        return parsed().hasUnsupportedCriticalExtension();
+        return parse().hasUnsupportedCriticalExtension();
     }
 
     @Override
     public Set<String> getCriticalExtensionOIDs() {
-        return parsed().getCriticalExtensionOIDs();
+        return parse().getCriticalExtensionOIDs();
     }
 
     @Override
     public Set<String> getNonCriticalExtensionOIDs() {
-        return parsed().getNonCriticalExtensionOIDs();
+        return parse().getNonCriticalExtensionOIDs();
     }
 
     @Override
     public byte[] getExtensionValue(String oid) {
-        return parsed().getExtensionValue(oid);
+        return parse().getExtensionValue(oid);
     }
 
     @Override
     public String toString() {
-        return parsed().toString();
+        return parse().toString();
     }
 }

@@ -9,7 +9,7 @@ import javax.net.ssl.SSLException;
 /// TLS for the metrics port, with the certificate that clients of `tls-port` see. It is read once.
 public final class HttpsContext {
     /// The JDK would keep 20,480.
-    private static final int SESSIONS_MAX = 64;
+    private static final int CACHED_SESSIONS_MAX = 64;
 
     private HttpsContext() {}
 
@@ -18,10 +18,10 @@ public final class HttpsContext {
     /// @throws IOException with the directive and the reason
     public static SslContext of(TlsConfig config) throws IOException {
         try {
-            var server = TlsFiles.readServerIdentity(config);
-            var builder = SslContextBuilder.forServer(server.key(), server.chain())
+            var serverIdentity = TlsFiles.readServerIdentity(config);
+            var builder = SslContextBuilder.forServer(serverIdentity.key(), serverIdentity.chain())
                     .sslProvider(SslProvider.JDK)
-                    .sessionCacheSize(SESSIONS_MAX)
+                    .sessionCacheSize(CACHED_SESSIONS_MAX)
                     .protocols(config.protocols());
             TlsFiles.requireWorkingHandshake(
                     builder,

@@ -6,10 +6,10 @@ import java.util.List;
 
 /// An operator's certificates for the connections between processes.
 ///
-/// @param server the certificate presented to processes that connect to this one
-/// @param client the certificate presented when this process connects to others
+/// @param serverIdentity the certificate presented to processes that connect to this one
+/// @param clientIdentity the certificate presented when this process connects to others
 /// @param authorities the certificate authorities that are trusted to sign the certificates of peers
-public record PeerCertificates(Identity server, Identity client, List<X509Certificate> authorities) {
+public record PeerCertificates(Identity serverIdentity, Identity clientIdentity, List<X509Certificate> authorities) {
     /// A certificate with its private key.
     ///
     /// @param chain the certificate, followed by the intermediate ones

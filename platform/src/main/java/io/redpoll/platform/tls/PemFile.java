@@ -20,24 +20,24 @@ final class PemFile extends PEMParser {
     /// files.
     static final String REHASH_LINK_NAME_REGEX = "[0-9a-f]{8}\\.[0-9]+";
 
-    private final String labelSuffix;
+    private final String wantedLabelSuffix;
 
-    /// @param labelSuffix the end of the blocks' labels, such as `PRIVATE KEY`
-    PemFile(Path file, String labelSuffix) throws IOException {
+    /// @param wantedLabelSuffix the end of the blocks' labels, such as `PRIVATE KEY`
+    PemFile(Path file, String wantedLabelSuffix) throws IOException {
         super(new StringReader(readText(file)));
-        this.labelSuffix = labelSuffix;
+        this.wantedLabelSuffix = wantedLabelSuffix;
     }
 
     private static String readText(Path file) throws IOException {
-        long size = Files.size(file);
+        long fileBytes = Files.size(file);
         if (!Files.isRegularFile(file)) { // a device or a pipe may never end
             throw new IOException("it is not a regular file");
         }
-        if (size > FILE_BYTES_MAX) {
+        if (fileBytes > FILE_BYTES_MAX) {
             throw new IOException("the file is too large");
         }
         try (var in = Files.newInputStream(file)) {
-            return new String(in.readNBytes((int) size), StandardCharsets.UTF_8).replace("\uFEFF", "");
+            return new String(in.readNBytes((int) fileBytes), StandardCharsets.UTF_8).replace("\uFEFF", "");
         }
     }
 
@@ -46,7 +46,7 @@ final class PemFile extends PEMParser {
     public @Nullable PemObject readPemObject() throws IOException {
         try {
             var block = super.readPemObject();
-            while (block != null && !block.getType().endsWith(labelSuffix)) {
+            while (block != null && !block.getType().endsWith(wantedLabelSuffix)) {
                 block = super.readPemObject();
             }
             return block;

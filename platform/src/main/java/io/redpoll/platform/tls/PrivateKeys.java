@@ -25,35 +25,36 @@ final class PrivateKeys {
     /// @throws IOException if the file cannot be read
     /// @throws GeneralSecurityException if it has no key that can be read with this password
     static PrivateKey read(Path file, String password) throws IOException, GeneralSecurityException {
-        try (var pem = new PemFile(file, "PRIVATE KEY")) {
-            var key = switch (pem.readObject()) {
+        try (var pemFile = new PemFile(file, "PRIVATE KEY")) {
+            var keyInfo = switch (pemFile.readObject()) {
                 case null -> throw new InvalidKeySpecException("the file holds no private key");
                 case PrivateKeyInfo pkcs8 -> pkcs8;
                 case PEMKeyPair traditional -> traditional.getPrivateKeyInfo();
                 case Object encrypted -> decrypt(encrypted, password);
             };
-            return new JcaPEMKeyConverter().getPrivateKey(key);
+            return new JcaPEMKeyConverter().getPrivateKey(keyInfo);
         } catch (RuntimeException e) { // Bouncy Castle reports some kinds of damage this way
             throw new InvalidKeySpecException("the key is damaged", e);
         }
     }
 
-    private static PrivateKeyInfo decrypt(Object encrypted, String password) throws InvalidKeySpecException {
+    private static PrivateKeyInfo decrypt(Object encryptedKey, String password) throws InvalidKeySpecException {
         if (password.isEmpty()) {
             throw new InvalidKeySpecException("the key is encrypted: set tls-key-file-pass");
         }
         try {
-            if (encrypted instanceof PEMEncryptedKeyPair traditional) {
+            if (encryptedKey instanceof PEMEncryptedKeyPair traditionalKeyPair) {
                 // This format takes one byte from each character.
-                var bytes = new String(password.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
-                return traditional
-                        .decryptKeyPair(new BcPEMDecryptorProvider(bytes.toCharArray()))
+                var passwordAsLatin1 =
+                        new String(password.getBytes(StandardCharsets.UTF_8), StandardCharsets.ISO_8859_1);
+                return traditionalKeyPair
+                        .decryptKeyPair(new BcPEMDecryptorProvider(passwordAsLatin1.toCharArray()))
                         .getPrivateKeyInfo();
             }
             var decryptor = new JcePKCSPBEInputDecryptorProviderBuilder()
                     .setProvider(new BouncyCastleProvider())
                     .build(password.toCharArray());
-            return ((PKCS8EncryptedPrivateKeyInfo) encrypted).decryptPrivateKeyInfo(decryptor);
+            return ((PKCS8EncryptedPrivateKeyInfo) encryptedKey).decryptPrivateKeyInfo(decryptor);
         } catch (IOException | PKCSException | RuntimeException e) {
             throw new InvalidKeySpecException("tls-key-file-pass does not open the key", e);
         }

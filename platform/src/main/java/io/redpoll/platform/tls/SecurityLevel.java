@@ -19,22 +19,23 @@ import javax.net.ssl.X509ExtendedTrustManager;
 /// Checks certificates for `@SECLEVEL=2` in `tls-ciphers`. Of the rules of that level, the TLS libraries lack only
 /// these two: RSA keys have 2048 bits or more, and no certificate is signed with SHA-1.
 final class SecurityLevel extends PKIXCertPathChecker {
-    private static final int RSA_BITS_MIN = 2048;
+    private static final int RSA_KEY_BITS_MIN = 2048;
 
     /// Whether these ciphers ask for level 2.
-    static boolean isLevel2Required(String ciphers) {
-        return ciphers.contains("@SECLEVEL=2");
+    static boolean isLevel2Required(String cipherList) {
+        return cipherList.contains("@SECLEVEL=2");
     }
 
-    /// Trusts peers whose certificates were issued by these authorities and meet the level that `ciphers` asks for.
-    static X509ExtendedTrustManager createTrustManager(List<X509Certificate> authorities, String ciphers)
+    /// Trusts peers whose certificates were issued by these authorities and meet the level that `cipherList` asks
+    /// for.
+    static X509ExtendedTrustManager createTrustManager(List<X509Certificate> authorities, String cipherList)
             throws GeneralSecurityException {
         var anchors = authorities.stream()
                 .map(authority -> new TrustAnchor(authority, null))
                 .collect(Collectors.toSet());
         var parameters = new PKIXBuilderParameters(anchors, null);
         parameters.setRevocationEnabled(false);
-        if (isLevel2Required(ciphers)) {
+        if (isLevel2Required(cipherList)) {
             parameters.addCertPathChecker(new SecurityLevel());
         }
         var factory = TrustManagerFactory.getInstance("PKIX");
@@ -47,7 +48,7 @@ final class SecurityLevel extends PKIXCertPathChecker {
         var subject = certificate.getSubjectX500Principal();
         boolean isRoot = subject.equals(certificate.getIssuerX500Principal());
         if ((certificate.getPublicKey() instanceof RSAKey key
-                        && key.getModulus().bitLength() < RSA_BITS_MIN)
+                        && key.getModulus().bitLength() < RSA_KEY_BITS_MIN)
                 || (!isRoot && certificate.getSigAlgName().startsWith("SHA1"))) {
             throw new CertPathValidatorException("the certificate of " + subject
                     + " has a key or signature that is too weak for @SECLEVEL=2 in tls-ciphers");

@@ -14,17 +14,17 @@ import java.util.concurrent.TimeUnit;
 final class SessionTickets {
     private static final SecureRandom RANDOM = new SecureRandom();
 
-    private final OpenSslSessionContext sessions;
+    private final OpenSslSessionContext sessionContext;
     private final long keyRotationPeriodNs;
     private OpenSslSessionTicketKey currentKey = newKey();
     private long keyCreatedAtNs = System.nanoTime();
 
     /// @param timeoutSeconds 0 if no session may be resumed
-    SessionTickets(OpenSslSessionContext sessions, int timeoutSeconds) {
-        this.sessions = sessions;
+    SessionTickets(OpenSslSessionContext sessionContext, int timeoutSeconds) {
+        this.sessionContext = sessionContext;
         this.keyRotationPeriodNs = TimeUnit.SECONDS.toNanos(timeoutSeconds) / 2;
-        sessions.setSessionCacheEnabled(timeoutSeconds > 0);
-        sessions.setTicketKeys(currentKey);
+        sessionContext.setSessionCacheEnabled(timeoutSeconds > 0);
+        sessionContext.setTicketKeys(currentKey);
     }
 
     /// Called before each handshake, by one thread at a time.
@@ -33,14 +33,14 @@ final class SessionTickets {
         if (nowNs - keyCreatedAtNs < keyRotationPeriodNs) {
             return;
         }
-        var former = currentKey;
-        boolean isFormerValid = keyRotationPeriodNs > 0 && nowNs - keyCreatedAtNs < 2 * keyRotationPeriodNs;
+        var previousKey = currentKey;
+        boolean isPreviousKeyValid = keyRotationPeriodNs > 0 && nowNs - keyCreatedAtNs < 2 * keyRotationPeriodNs;
         currentKey = newKey();
         keyCreatedAtNs = nowNs;
-        if (isFormerValid) {
-            sessions.setTicketKeys(currentKey, former);
+        if (isPreviousKeyValid) {
+            sessionContext.setTicketKeys(currentKey, previousKey);
         } else {
-            sessions.setTicketKeys(currentKey);
+            sessionContext.setTicketKeys(currentKey);
         }
     }
 

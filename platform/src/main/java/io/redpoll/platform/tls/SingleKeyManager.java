@@ -14,18 +14,18 @@ import org.jspecify.annotations.Nullable;
 /// The JDK's key manager compares it with the authorities that the server names. A crafted name makes that take
 /// minutes, before the server has proved who it is.
 final class SingleKeyManager extends X509ExtendedKeyManager {
-    private static final String ALIAS = "client";
+    private static final String KEY_ALIAS = "client";
 
-    private final PrivateKey key;
+    private final PrivateKey privateKey;
     private final X509Certificate[] chain;
 
-    SingleKeyManager(PrivateKey key, List<X509Certificate> chain) {
-        this.key = key;
+    SingleKeyManager(PrivateKey privateKey, List<X509Certificate> chain) {
+        this.privateKey = privateKey;
         this.chain = chain.toArray(X509Certificate[]::new);
     }
 
     private @Nullable String aliasFor(String... keyTypes) {
-        return List.of(keyTypes).contains(chain[0].getPublicKey().getAlgorithm()) ? ALIAS : null;
+        return List.of(keyTypes).contains(chain[0].getPublicKey().getAlgorithm()) ? KEY_ALIAS : null;
     }
 
     @Override
@@ -40,7 +40,7 @@ final class SingleKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public String @Nullable [] getClientAliases(String keyType, Principal[] issuers) {
-        return aliasFor(keyType) == null ? null : new String[] {ALIAS};
+        return aliasFor(keyType) == null ? null : new String[] {KEY_ALIAS};
     }
 
     @Override
@@ -60,6 +60,6 @@ final class SingleKeyManager extends X509ExtendedKeyManager {
 
     @Override
     public PrivateKey getPrivateKey(String alias) {
-        return key;
+        return privateKey;
     }
 }

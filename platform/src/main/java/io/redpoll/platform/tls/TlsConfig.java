@@ -12,19 +12,19 @@ import java.util.List;
 ///     use the server's certificate
 /// @param clientKeyFile `tls-client-key-file`: the private key of that certificate
 /// @param clientKeyPassword `tls-client-key-file-pass`: the password of that key file
-/// @param authorityFile `tls-ca-cert-file`: the certificate authorities (CAs) that are trusted for client
+/// @param caCertificateFile `tls-ca-cert-file`: the certificate authorities (CAs) that are trusted for client
 ///     certificates
-/// @param authorityDirectory `tls-ca-cert-dir`: a directory of such CAs, one per file, named by `openssl rehash`
+/// @param caCertificateDirectory `tls-ca-cert-dir`: a directory of such CAs, one per file, named by `openssl rehash`
 /// @param clientAuth `tls-auth-clients`: whether clients must present a certificate
 /// @param userNameSource `tls-auth-clients-user`: which field of a client's certificate contains its user name
 /// @param protocols `tls-protocols`: the TLS versions, such as `TLSv1.3`
-/// @param ciphers `tls-ciphers`: the ciphers for TLS 1.2 and earlier, in OpenSSL's syntax; empty for the default
-/// @param cipherSuites `tls-ciphersuites`: the cipher suites for TLS 1.3, separated by colons; empty for the
+/// @param tls12Ciphers `tls-ciphers`: the ciphers for TLS 1.2 and earlier, in OpenSSL's syntax; empty for the default
+/// @param tls13CipherSuites `tls-ciphersuites`: the cipher suites for TLS 1.3, separated by colons; empty for the
 ///     default
 /// @param prefersServerCiphers `tls-prefer-server-ciphers`: whether the server's order of preference counts, not the
 ///     client's
 /// @param cachesSessions `tls-session-caching`: whether a client that reconnects may shorten the handshake
-/// @param sessionsMax `tls-session-cache-size`; 0 is unlimited
+/// @param cachedSessionsMax `tls-session-cache-size`; 0 is unlimited
 /// @param sessionTimeoutSeconds `tls-session-cache-timeout`
 /// @param isUsedBetweenServers `tls-replication` or `tls-cluster`: whether servers also use mutual TLS with each other
 public record TlsConfig(
@@ -35,16 +35,16 @@ public record TlsConfig(
         String clientCertificateFile,
         String clientKeyFile,
         String clientKeyPassword,
-        String authorityFile,
-        String authorityDirectory,
+        String caCertificateFile,
+        String caCertificateDirectory,
         Clients clientAuth,
         ClientName userNameSource,
         List<String> protocols,
-        String ciphers,
-        String cipherSuites,
+        String tls12Ciphers,
+        String tls13CipherSuites,
         boolean prefersServerCiphers,
         boolean cachesSessions,
-        int sessionsMax,
+        int cachedSessionsMax,
         int sessionTimeoutSeconds,
         boolean isUsedBetweenServers) {
     /// Whether clients must present a certificate.

@@ -30,18 +30,18 @@ public final class TlsContext implements AutoCloseable {
     private static final long HANDSHAKE_TIMEOUT_MS = 10_000;
 
     /// The size of the pieces of a reply, each of which is encrypted into one buffer.
-    private static final int ENCRYPTED_CHUNK_BYTES = 128 * 1024;
+    private static final int PLAINTEXT_BYTES_PER_WRAP = 128 * 1024;
 
     /// @param filesFingerprint the [state][TlsFiles#fingerprintFiles(TlsConfig)] of the files when they were read
     /// @param serverContext for clients
-    /// @param tickets null if the JDK manages the sessions
+    /// @param sessionTickets null if the JDK manages the sessions
     /// @param outgoingContext null if connections to other servers do not use TLS
     private record Context(
             TlsConfig config,
             String filesFingerprint,
             PeerCertificates certificates,
             SslContext serverContext,
-            @Nullable SessionTickets tickets,
+            @Nullable SessionTickets sessionTickets,
             @Nullable JdkSslContext outgoingContext) {}
 
     /// Held while [#currentContext] is used or replaced, but never while files are read.
@@ -55,7 +55,7 @@ public final class TlsContext implements AutoCloseable {
     /// Whether the last change has turned TLS off. Its undo must not fail either.
     private boolean isTurnedOff;
 
-    private @Nullable Thread fileWatcher;
+    private @Nullable Thread fileWatcherThread;
 
     /// Changes the settings for new connections.
     ///
@@ -65,39 +65,41 @@ public final class TlsContext implements AutoCloseable {
             isTurnedOff = true;
             return;
         }
-        var before = previousContext;
-        Context next;
+        var rollbackContext = previousContext;
+        Context newContext;
         try {
             requireMemoryForNewContext();
-            next = loadContext(config);
+            newContext = loadContext(config);
         } catch (TlsException e) {
-            var last = currentContext;
-            if (isTurnedOff && last != null && last.config().equals(config)) {
+            var turnedOffContext = currentContext;
+            if (isTurnedOff
+                    && turnedOffContext != null
+                    && turnedOffContext.config().equals(config)) {
                 isTurnedOff = false;
                 return;
             }
-            if (before == null || !before.config().equals(config)) {
+            if (rollbackContext == null || !rollbackContext.config().equals(config)) {
                 LOG.log(Level.WARNING, "Failed to configure TLS: {0}", e.getMessage());
                 throw new TlsException("Unable to update TLS configuration. " + e.getMessage(), e);
             }
-            next = before;
+            newContext = rollbackContext;
         }
-        if (before != null && !before.equals(next)) {
-            TlsFiles.release(before.serverContext());
+        if (rollbackContext != null && !rollbackContext.equals(newContext)) {
+            TlsFiles.release(rollbackContext.serverContext());
         }
         isTurnedOff = false;
         previousContext = currentContext;
-        setCurrentContext(next);
-        if (fileWatcher == null) {
-            fileWatcher = Thread.ofVirtual().name("tls-files").start(this::watchFiles);
+        setCurrentContext(newContext);
+        if (fileWatcherThread == null) {
+            fileWatcherThread = Thread.ofVirtual().name("tls-files").start(this::watchFiles);
         }
     }
 
     /// Checks that settings and their files work together, without applying them.
-    public synchronized void validate(TlsConfig next) throws TlsException {
-        if (next.isEnabled()
-                && (currentContext == null || !currentContext.config().equals(next))) {
-            TlsFiles.release(TlsFiles.createServerContext(next, TlsFiles.readPeerCertificates(next)));
+    public synchronized void validate(TlsConfig newConfig) throws TlsException {
+        if (newConfig.isEnabled()
+                && (currentContext == null || !currentContext.config().equals(newConfig))) {
+            TlsFiles.release(TlsFiles.createServerContext(newConfig, TlsFiles.readPeerCertificates(newConfig)));
         }
     }
 
@@ -109,15 +111,16 @@ public final class TlsContext implements AutoCloseable {
     }
 
     private static Context loadContext(TlsConfig config) throws TlsException {
-        var files = TlsFiles.fingerprintFiles(config);
+        var filesFingerprint = TlsFiles.fingerprintFiles(config);
         var certificates = TlsFiles.readPeerCertificates(config);
-        var ssl = TlsFiles.createServerContext(config, certificates);
-        var tickets = ssl.sessionContext() instanceof OpenSslSessionContext sessions
+        var serverContext = TlsFiles.createServerContext(config, certificates);
+        var tickets = serverContext.sessionContext() instanceof OpenSslSessionContext sessions
                 ? new SessionTickets(sessions, config.cachesSessions() ? config.sessionTimeoutSeconds() : 0)
                 : null;
-        var toServers = config.isUsedBetweenServers() ? TlsFiles.createOutgoingContext(config, certificates) : null;
-        logLoadedCertificate(certificates.server().chain().getFirst(), config.certificateFile());
-        return new Context(config, files, certificates, ssl, tickets, toServers);
+        var outgoingContext =
+                config.isUsedBetweenServers() ? TlsFiles.createOutgoingContext(config, certificates) : null;
+        logLoadedCertificate(certificates.serverIdentity().chain().getFirst(), config.certificateFile());
+        return new Context(config, filesFingerprint, certificates, serverContext, tickets, outgoingContext);
     }
 
     private static void logLoadedCertificate(X509Certificate certificate, String file) {
@@ -142,9 +145,9 @@ public final class TlsContext implements AutoCloseable {
         }
     }
 
-    private void setCurrentContext(@Nullable Context next) {
+    private void setCurrentContext(@Nullable Context newContext) {
         synchronized (contextLock) {
-            currentContext = next;
+            currentContext = newContext;
         }
     }
 
@@ -162,46 +165,46 @@ public final class TlsContext implements AutoCloseable {
     /// Reads the files again if they have changed. A certificate and its key are rarely replaced at the same moment, so
     /// the old ones are used until the new ones match.
     private synchronized void reloadIfFilesChanged() {
-        var before = currentContext;
-        if (before == null) {
+        var oldContext = currentContext;
+        if (oldContext == null) {
             return;
         }
-        var files = TlsFiles.fingerprintFiles(before.config());
-        if (files.equals(before.filesFingerprint())) {
+        var filesFingerprint = TlsFiles.fingerprintFiles(oldContext.config());
+        if (filesFingerprint.equals(oldContext.filesFingerprint())) {
             return;
         }
         try {
-            setCurrentContext(loadContext(before.config()));
-            TlsFiles.release(before.serverContext());
+            setCurrentContext(loadContext(oldContext.config()));
+            TlsFiles.release(oldContext.serverContext());
         } catch (TlsException e) {
             LOG.log(Level.WARNING, "Keeping the former TLS certificate: {0}", e.getMessage());
             setCurrentContext(new Context(
-                    before.config(),
-                    files, // as they were before the attempt: the key may have arrived since
-                    before.certificates(),
-                    before.serverContext(),
-                    before.tickets(),
-                    before.outgoingContext()));
+                    oldContext.config(),
+                    filesFingerprint, // as they were before the attempt: the key may have arrived since
+                    oldContext.certificates(),
+                    oldContext.serverContext(),
+                    oldContext.sessionTickets(),
+                    oldContext.outgoingContext()));
         }
     }
 
     /// The handler that encrypts a new connection.
     ///
     /// @throws IllegalStateException if TLS was never configured
-    public SslHandler newHandler(ByteBufAllocator allocator) {
+    public SslHandler newServerSslHandler(ByteBufAllocator allocator) {
         synchronized (contextLock) {
             var context = requireCurrentContext();
-            if (context.tickets() != null) {
-                context.tickets().rotateKeyIfDue();
+            if (context.sessionTickets() != null) {
+                context.sessionTickets().rotateKeyIfDue();
             }
             var handler = context.serverContext() instanceof JdkSslContext jdk
                     ? new JdkSslHandler(jdk.newEngine(allocator))
                     : withCopyingCumulator(context.serverContext().newHandler(allocator));
             handler.setHandshakeTimeoutMillis(HANDSHAKE_TIMEOUT_MS);
-            handler.setWrapDataSize(ENCRYPTED_CHUNK_BYTES);
-            var parameters = handler.engine().getSSLParameters();
-            parameters.setUseCipherSuitesOrder(context.config().prefersServerCiphers());
-            handler.engine().setSSLParameters(parameters);
+            handler.setWrapDataSize(PLAINTEXT_BYTES_PER_WRAP);
+            var sslParameters = handler.engine().getSSLParameters();
+            sslParameters.setUseCipherSuitesOrder(context.config().prefersServerCiphers());
+            handler.engine().setSSLParameters(sslParameters);
             return handler;
         }
     }
@@ -241,16 +244,17 @@ public final class TlsContext implements AutoCloseable {
 
     /// Encrypts a connection to the clients' port of another server, if TLS is used between servers.
     ///
-    /// @param connected the plain socket, with a timeout for the handshake; closing the result closes it, too
-    public OutgoingSocket.Streams encryptIfConfigured(OutgoingSocket connected, String host, int port)
+    /// @param connectedSocket the plain socket, with a timeout for the handshake; closing the result closes it,
+    ///     too
+    public OutgoingSocket.Streams encryptIfConfigured(OutgoingSocket connectedSocket, String host, int port)
             throws IOException {
         var context = outgoingContext();
-        return context == null ? connected.plainStreams() : connected.startTls(context, host, port);
+        return context == null ? connectedSocket.plainStreams() : connectedSocket.startTls(context, host, port);
     }
 
     /// The user name in a client's certificate; null if the certificate has none, or if user names are not taken from
     /// certificates.
-    public @Nullable String userOf(SSLSession session) {
+    public @Nullable String certifiedUserNameOf(SSLSession session) {
         Context context;
         synchronized (contextLock) {
             context = currentContext;
@@ -271,13 +275,13 @@ public final class TlsContext implements AutoCloseable {
     /// it is closed. The handler then drops them.
     private static SslHandler withCopyingCumulator(SslHandler handler) {
         var engine = handler.engine();
-        var handshake = handler.handshakeFuture();
+        var handshakeFuture = handler.handshakeFuture();
         handler.setCumulator((allocator, kept, received) -> {
             if (engine.isInboundDone()) {
                 received.release();
                 return kept.skipBytes(kept.readableBytes());
             }
-            if (kept.isReadable() || handshake.isDone()) {
+            if (kept.isReadable() || handshakeFuture.isDone()) {
                 return ByteToMessageDecoder.MERGE_CUMULATOR.cumulate(allocator, kept, received);
             }
             kept.release();
@@ -290,8 +294,8 @@ public final class TlsContext implements AutoCloseable {
 
     @Override
     public synchronized void close() {
-        if (fileWatcher != null) {
-            fileWatcher.interrupt();
+        if (fileWatcherThread != null) {
+            fileWatcherThread.interrupt();
         }
         for (var context : new Context[] {currentContext, previousContext}) {
             if (context != null) {

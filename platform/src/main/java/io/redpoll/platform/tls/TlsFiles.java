@@ -41,18 +41,20 @@ import javax.net.ssl.SSLException;
 /// and with keys that BoringSSL does not negotiate, such as Ed25519.
 final class TlsFiles {
     /// A session keeps all certificates of its client on the heap, even needless ones. BoringSSL allows 100 KiB.
-    private static final int CHAIN_BYTES_MAX = 16 << 10;
+    private static final int CERTIFICATE_CHAIN_BYTES_MAX = 16 << 10;
 
     /// Cached sessions are on the heap. The default heap allows the default of `tls-session-cache-size`.
     /// BoringSSL also keeps their chains outside the heap, which must fit into the margin of the ceiling.
     private static final long CACHED_SESSIONS_MAX = Math.min(
             HeapBudget.CLIENTS.bytesMax() / (5 << 10),
-            MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 128 / CHAIN_BYTES_MAX);
+            MemoryCeiling.MEMORY_LIMIT_BYTES == 0
+                    ? Long.MAX_VALUE
+                    : MemoryCeiling.MEMORY_LIMIT_BYTES / 128 / CERTIFICATE_CHAIN_BYTES_MAX);
 
     private static final int BORINGSSL_CURVE_BITS_MAX = 384;
 
     static {
-        BoundedCertificateFactory.install();
+        BoundedCertificateFactory.installAsFirstProvider();
         // The JDK's tickets hold the client's chain compressed, and it parses that chain without any factory.
         System.setProperty("jdk.tls.server.enableSessionTicketExtension", "false");
     }
@@ -61,21 +63,22 @@ final class TlsFiles {
 
     /// @throws TlsException with the directive and the reason
     static PeerCertificates readPeerCertificates(TlsConfig config) throws TlsException {
-        var authorities = readAuthorities(config);
-        var server = readServerIdentity(config, authorities);
-        var client = config.clientCertificateFile().isEmpty() ? server : readClientIdentity(config, authorities);
+        var authorities = readCaCertificates(config);
+        var serverIdentity = readServerIdentity(config, authorities);
+        var clientIdentity =
+                config.clientCertificateFile().isEmpty() ? serverIdentity : readClientIdentity(config, authorities);
         if (authorities.isEmpty() && (config.isUsedBetweenServers() || config.clientAuth() != TlsConfig.Clients.NO)) {
             throw new TlsException("Either tls-ca-cert-file or tls-ca-cert-dir must be specified when tls-cluster,"
                     + " tls-replication or tls-auth-clients are enabled!");
         }
-        return new PeerCertificates(server, client, authorities);
+        return new PeerCertificates(serverIdentity, clientIdentity, authorities);
     }
 
     /// The certificate and key that the server presents to clients.
     ///
     /// @throws TlsException with the directive and the reason
     static PeerCertificates.Identity readServerIdentity(TlsConfig config) throws TlsException {
-        return readServerIdentity(config, readAuthorities(config));
+        return readServerIdentity(config, readCaCertificates(config));
     }
 
     private static PeerCertificates.Identity readServerIdentity(TlsConfig config, List<X509Certificate> authorities)
@@ -102,14 +105,19 @@ final class TlsFiles {
                 authorities);
     }
 
-    /// @param prefix the part of the directive names before `-cert-file` and `-key-file`
+    /// @param directivePrefix the part of the directive names before `-cert-file` and `-key-file`
     private static PeerCertificates.Identity readIdentity(
-            String prefix, String certificateFile, String keyFile, String password, List<X509Certificate> authorities)
+            String directivePrefix,
+            String certificateFile,
+            String keyFile,
+            String keyPassword,
+            List<X509Certificate> authorities)
             throws TlsException {
-        var chain = readFile(prefix + "-cert-file", certificateFile, TlsFiles::readCertificates);
-        var key = readFile(prefix + "-key-file", keyFile, file -> PrivateKeys.read(file, password));
-        if (!isKeyPair(prefix + "-key-file", key, chain.getFirst().getPublicKey())) {
-            throw new TlsException(prefix + "-key-file is not the key of the certificate in " + prefix + "-cert-file");
+        var chain = readFile(directivePrefix + "-cert-file", certificateFile, TlsFiles::readCertificates);
+        var key = readFile(directivePrefix + "-key-file", keyFile, file -> PrivateKeys.read(file, keyPassword));
+        if (!isKeyPair(directivePrefix + "-key-file", key, chain.getFirst().getPublicKey())) {
+            throw new TlsException(directivePrefix + "-key-file is not the key of the certificate in " + directivePrefix
+                    + "-cert-file");
         }
         return new PeerCertificates.Identity(key, CertificateChains.buildChain(chain, authorities));
     }
@@ -144,14 +152,14 @@ final class TlsFiles {
         return certificates;
     }
 
-    private static List<X509Certificate> readAuthorities(TlsConfig config) throws TlsException {
+    private static List<X509Certificate> readCaCertificates(TlsConfig config) throws TlsException {
         var authorities = new ArrayList<X509Certificate>();
-        if (!config.authorityFile().isEmpty()) {
-            authorities.addAll(readFile("tls-ca-cert-file", config.authorityFile(), TlsFiles::readCertificates));
+        if (!config.caCertificateFile().isEmpty()) {
+            authorities.addAll(readFile("tls-ca-cert-file", config.caCertificateFile(), TlsFiles::readCertificates));
         }
-        if (!config.authorityDirectory().isEmpty()) {
+        if (!config.caCertificateDirectory().isEmpty()) {
             authorities.addAll(
-                    readFile("tls-ca-cert-dir", config.authorityDirectory(), TlsFiles::readCertificateDirectory));
+                    readFile("tls-ca-cert-dir", config.caCertificateDirectory(), TlsFiles::readCertificateDirectory));
         }
         return authorities;
     }
@@ -180,22 +188,22 @@ final class TlsFiles {
     ///
     /// @throws TlsException if the key cannot sign
     private static boolean isKeyPair(String directive, PrivateKey key, PublicKey publicKey) throws TlsException {
-        var message = new byte[32];
-        new SecureRandom().nextBytes(message);
-        Signature algorithm;
+        var testMessage = new byte[32];
+        new SecureRandom().nextBytes(testMessage);
+        Signature signer;
         byte[] signature;
         try {
-            algorithm = signatureFor(key);
-            algorithm.initSign(key);
-            algorithm.update(message);
-            signature = algorithm.sign();
+            signer = signatureFor(key);
+            signer.initSign(key);
+            signer.update(testMessage);
+            signature = signer.sign();
         } catch (GeneralSecurityException e) {
             throw new TlsException(directive + ": this kind of key is not supported: " + e.getMessage(), e);
         }
         try {
-            algorithm.initVerify(publicKey);
-            algorithm.update(message);
-            return algorithm.verify(signature);
+            signer.initVerify(publicKey);
+            signer.update(testMessage);
+            return signer.verify(signature);
         } catch (GeneralSecurityException e) {
             return false; // the certificate has another algorithm
         }
@@ -219,33 +227,37 @@ final class TlsFiles {
     ///
     /// @throws TlsException with the directive and the reason
     static SslContext createServerContext(TlsConfig config, PeerCertificates certificates) throws TlsException {
-        var server = certificates.server();
-        boolean isNative =
-                OpenSsl.isAvailable() && config.cipherSuites().isBlank() && areKeysSupportedByBoringSsl(certificates);
+        var serverIdentity = certificates.serverIdentity();
+        boolean usesBoringSsl = OpenSsl.isAvailable()
+                && config.tls13CipherSuites().isBlank()
+                && areKeysSupportedByBoringSsl(certificates);
         try {
-            var available = isNative ? List.copyOf(OpenSsl.availableJavaCipherSuites()) : List.of(suitesOfJdk());
-            var suites = new ArrayList<>(Ciphers.selectTls13Suites(config.cipherSuites(), available));
-            suites.addAll(Ciphers.selectTls12Suites(config.ciphers(), available));
-            UnaryOperator<SslContextBuilder> common =
-                    side -> side.sslProvider(isNative ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
+            var availableSuites =
+                    usesBoringSsl ? List.copyOf(OpenSsl.availableJavaCipherSuites()) : List.of(jdkCipherSuites());
+            var suites = new ArrayList<>(Ciphers.selectTls13Suites(config.tls13CipherSuites(), availableSuites));
+            suites.addAll(Ciphers.selectTls12Suites(config.tls12Ciphers(), availableSuites));
+            UnaryOperator<SslContextBuilder> applyCommonSettings =
+                    side -> side.sslProvider(usesBoringSsl ? SslProvider.OPENSSL_REFCNT : SslProvider.JDK)
                             .protocols(config.protocols())
                             .ciphers(suites, IdentityCipherSuiteFilter.INSTANCE);
-            if (SecurityLevel.isLevel2Required(config.ciphers())) {
-                for (var certificate : server.chain()) {
+            if (SecurityLevel.isLevel2Required(config.tls12Ciphers())) {
+                for (var certificate : serverIdentity.chain()) {
                     SecurityLevel.requireLevel2(certificate);
                 }
             }
-            var builder = common.apply(SslContextBuilder.forServer(server.key(), server.chain()));
+            var builder = applyCommonSettings.apply(
+                    SslContextBuilder.forServer(serverIdentity.key(), serverIdentity.chain()));
             if (config.port() != 0) {
-                requireWorkingHandshake(builder, common.apply(SslContextBuilder.forClient()));
+                requireWorkingHandshake(builder, applyCommonSettings.apply(SslContextBuilder.forClient()));
             }
-            long sessionsMax = config.sessionsMax() == 0 ? Integer.MAX_VALUE : config.sessionsMax();
+            long sessionsMax = config.cachedSessionsMax() == 0 ? Integer.MAX_VALUE : config.cachedSessionsMax();
             builder.sessionCacheSize(Math.min(sessionsMax, CACHED_SESSIONS_MAX))
-                    .sessionTimeout(isNative || config.cachesSessions() ? config.sessionTimeoutSeconds() : 1)
-                    .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, CHAIN_BYTES_MAX)
-                    .clientAuth(clientAuth(config.clientAuth()));
+                    .sessionTimeout(usesBoringSsl || config.cachesSessions() ? config.sessionTimeoutSeconds() : 1)
+                    .option(OpenSslContextOption.MAX_CERTIFICATE_LIST_BYTES, CERTIFICATE_CHAIN_BYTES_MAX)
+                    .clientAuth(toNettyClientAuth(config.clientAuth()));
             if (!certificates.authorities().isEmpty()) {
-                builder.trustManager(SecurityLevel.createTrustManager(certificates.authorities(), config.ciphers()));
+                builder.trustManager(
+                        SecurityLevel.createTrustManager(certificates.authorities(), config.tls12Ciphers()));
             }
             return builder.build();
         } catch (IllegalArgumentException | SSLException | GeneralSecurityException e) {
@@ -256,7 +268,10 @@ final class TlsFiles {
     /// Whether all known keys are of a kind that BoringSSL negotiates. The clients' keys are not known, but are usually
     /// of the same kind as their authority's.
     private static boolean areKeysSupportedByBoringSsl(PeerCertificates certificates) {
-        return Stream.of(certificates.server().chain(), certificates.client().chain(), certificates.authorities())
+        return Stream.of(
+                        certificates.serverIdentity().chain(),
+                        certificates.clientIdentity().chain(),
+                        certificates.authorities())
                 .flatMap(List::stream)
                 .map(X509Certificate::getPublicKey)
                 .allMatch(key -> key instanceof ECKey elliptic
@@ -265,9 +280,10 @@ final class TlsFiles {
     }
 
     /// @throws TlsException if a client with the same protocols and ciphers cannot connect
-    static void requireWorkingHandshake(SslContextBuilder server, SslContextBuilder client) throws TlsException {
+    static void requireWorkingHandshake(SslContextBuilder serverBuilder, SslContextBuilder clientBuilder)
+            throws TlsException {
         try {
-            TrialHandshake.run(server, client);
+            TrialHandshake.run(serverBuilder, clientBuilder);
         } catch (SSLException e) {
             throw new TlsException(
                     "No client could connect: tls-protocols and tls-ciphers do not suit the key in tls-key-file: "
@@ -280,15 +296,15 @@ final class TlsFiles {
     /// their certificates are not checked. The context uses the JDK's TLS, because it is also needed for the JDK's
     /// sockets.
     static JdkSslContext createOutgoingContext(TlsConfig config, PeerCertificates certificates) throws TlsException {
-        var client = certificates.client();
+        var clientIdentity = certificates.clientIdentity();
         try {
-            var available = List.of(suitesOfJdk());
-            var suites = new ArrayList<>(Ciphers.selectTls13Suites(config.cipherSuites(), available));
+            var availableSuites = List.of(jdkCipherSuites());
+            var suites = new ArrayList<>(Ciphers.selectTls13Suites(config.tls13CipherSuites(), availableSuites));
             // TLS 1.3 still works if only BoringSSL has the older suites.
-            suites.addAll(Ciphers.selectTls12SuitesOrEmpty(config.ciphers(), available));
+            suites.addAll(Ciphers.selectTls12SuitesOrEmpty(config.tls12Ciphers(), availableSuites));
             return (JdkSslContext) SslContextBuilder.forClient()
-                    .keyManager(new SingleKeyManager(client.key(), client.chain()))
-                    .trustManager(SecurityLevel.createTrustManager(certificates.authorities(), config.ciphers()))
+                    .keyManager(new SingleKeyManager(clientIdentity.key(), clientIdentity.chain()))
+                    .trustManager(SecurityLevel.createTrustManager(certificates.authorities(), config.tls12Ciphers()))
                     .sslProvider(SslProvider.JDK)
                     .protocols(config.protocols())
                     .ciphers(suites, IdentityCipherSuiteFilter.INSTANCE)
@@ -300,12 +316,12 @@ final class TlsFiles {
         }
     }
 
-    private static String[] suitesOfJdk() throws GeneralSecurityException {
+    private static String[] jdkCipherSuites() throws GeneralSecurityException {
         return javax.net.ssl.SSLContext.getDefault().getDefaultSSLParameters().getCipherSuites();
     }
 
-    private static ClientAuth clientAuth(TlsConfig.Clients clients) {
-        return switch (clients) {
+    private static ClientAuth toNettyClientAuth(TlsConfig.Clients clientAuthMode) {
+        return switch (clientAuthMode) {
             case NO -> ClientAuth.NONE;
             case OPTIONAL -> ClientAuth.OPTIONAL;
             case YES -> ClientAuth.REQUIRE;
@@ -314,40 +330,41 @@ final class TlsFiles {
 
     /// The names, sizes, times and inodes of all files, to find out whether one has changed.
     static String fingerprintFiles(TlsConfig config) {
-        var state = new StringBuilder();
+        var fingerprint = new StringBuilder();
         for (var path : List.of(
                 config.certificateFile(),
                 config.keyFile(),
                 config.clientCertificateFile(),
                 config.clientKeyFile(),
-                config.authorityFile())) {
-            appendFileFingerprint(state, path);
+                config.caCertificateFile())) {
+            appendFileFingerprint(fingerprint, path);
         }
-        if (!config.authorityDirectory().isEmpty()) {
+        if (!config.caCertificateDirectory().isEmpty()) {
             try {
-                listRehashLinks(Path.of(config.authorityDirectory()))
-                        .forEach(file -> appendFileFingerprint(state, file.toString()));
+                listRehashLinks(Path.of(config.caCertificateDirectory()))
+                        .forEach(file -> appendFileFingerprint(fingerprint, file.toString()));
             } catch (IOException e) {
-                state.append(e.getMessage());
+                fingerprint.append(e.getMessage());
             }
         }
-        return state.toString();
+        return fingerprint.toString();
     }
 
-    private static void appendFileFingerprint(StringBuilder state, String path) {
+    private static void appendFileFingerprint(StringBuilder fingerprint, String path) {
         if (!path.isEmpty()) {
-            state.append(path).append(' ');
+            fingerprint.append(path).append(' ');
             try {
-                var file = Files.readAttributes(Path.of(path), BasicFileAttributes.class);
-                state.append(file.fileKey())
+                var attributes = Files.readAttributes(Path.of(path), BasicFileAttributes.class);
+                fingerprint
+                        .append(attributes.fileKey())
                         .append(' ')
-                        .append(file.size())
+                        .append(attributes.size())
                         .append(' ')
-                        .append(file.lastModifiedTime());
+                        .append(attributes.lastModifiedTime());
             } catch (IOException e) {
-                state.append("missing");
+                fingerprint.append("missing");
             }
-            state.append('\n');
+            fingerprint.append('\n');
         }
     }
 

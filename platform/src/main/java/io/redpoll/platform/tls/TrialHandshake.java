@@ -17,28 +17,29 @@ final class TrialHandshake {
     private static final int BUFFER_BYTES = 128 << 10;
 
     /// Each step handles at most one record in each direction; a handshake has about a dozen.
-    private static final int STEPS_MAX = 200;
+    private static final int HANDSHAKE_STEPS_MAX = 200;
 
     private TrialHandshake() {}
 
-    /// @param server must not ask for a certificate
-    /// @param client has the same protocols and ciphers; it is made to trust every certificate
+    /// @param serverBuilder must not ask for a certificate
+    /// @param clientBuilder has the same protocols and ciphers; it is made to trust every certificate
     /// @throws SSLException if the handshake fails
-    static void run(SslContextBuilder server, SslContextBuilder client) throws SSLException {
-        client.trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm("");
-        var resources = new ArrayList<Object>();
+    static void run(SslContextBuilder serverBuilder, SslContextBuilder clientBuilder) throws SSLException {
+        clientBuilder.trustManager(InsecureTrustManagerFactory.INSTANCE).endpointIdentificationAlgorithm("");
+        var objectsToRelease = new ArrayList<Object>();
         try {
-            exchangeMessages(startEngine(server, resources), startEngine(client, resources));
+            exchangeMessages(
+                    startEngine(serverBuilder, objectsToRelease), startEngine(clientBuilder, objectsToRelease));
         } finally {
-            resources.reversed().forEach(ReferenceCountUtil::release);
+            objectsToRelease.reversed().forEach(ReferenceCountUtil::release);
         }
     }
 
-    private static SSLEngine startEngine(SslContextBuilder builder, List<Object> resources) throws SSLException {
+    private static SSLEngine startEngine(SslContextBuilder builder, List<Object> objectsToRelease) throws SSLException {
         var context = builder.build();
-        resources.add(context);
+        objectsToRelease.add(context);
         var engine = context.newEngine(ByteBufAllocator.DEFAULT);
-        resources.add(engine);
+        objectsToRelease.add(engine);
         engine.beginHandshake();
         return engine;
     }
@@ -46,10 +47,10 @@ final class TrialHandshake {
     private static void exchangeMessages(SSLEngine server, SSLEngine client) throws SSLException {
         var toServer = ByteBuffer.allocate(BUFFER_BYTES);
         var toClient = ByteBuffer.allocate(BUFFER_BYTES);
-        var plain = ByteBuffer.allocate(BUFFER_BYTES);
-        for (int i = 0; i < STEPS_MAX; i++) {
-            advanceHandshake(client, toClient, toServer, plain);
-            advanceHandshake(server, toServer, toClient, plain);
+        var plaintextBuffer = ByteBuffer.allocate(BUFFER_BYTES);
+        for (int i = 0; i < HANDSHAKE_STEPS_MAX; i++) {
+            advanceHandshake(client, toClient, toServer, plaintextBuffer);
+            advanceHandshake(server, toServer, toClient, plaintextBuffer);
             if (server.isOutboundDone() || client.isOutboundDone()) {
                 break;
             }
@@ -61,13 +62,13 @@ final class TrialHandshake {
         throw new SSLException("the handshake does not end");
     }
 
-    private static void advanceHandshake(SSLEngine engine, ByteBuffer in, ByteBuffer out, ByteBuffer plain)
+    private static void advanceHandshake(SSLEngine engine, ByteBuffer in, ByteBuffer out, ByteBuffer plaintextBuffer)
             throws SSLException {
         switch (engine.getHandshakeStatus()) {
             case NEED_TASK -> engine.getDelegatedTask().run();
             case NEED_WRAP -> engine.wrap(ByteBuffer.allocate(0), out);
             default -> {
-                engine.unwrap(in.flip(), plain);
+                engine.unwrap(in.flip(), plaintextBuffer);
                 in.compact();
             }
         }

@@ -17,7 +17,7 @@ class NumbersTest {
         Memory.fill(ROOM.address(), ROOM.length(), (byte) '#');
         int length = Numbers.write(ROOM.address(), value);
         assertEquals('#', ROOM.at(length), "nothing behind the number is touched");
-        assertEquals(length, Numbers.lengthOf(value));
+        assertEquals(length, Numbers.decimalLength(value));
         return new Slice().point(ROOM.address(), length).toString();
     }
 

@@ -29,8 +29,9 @@ class HostLookupsTest {
 
     @Test
     void eachNameIsLookedUpOnceByABoundedNumberOfThreads() {
-        var results =
-                Stream.of("a", "b", "a", "c", "d", "c").map(lookups::lookUp).toList();
+        var results = Stream.of("a", "b", "a", "c", "d", "c")
+                .map(lookups::resolveAsync)
+                .toList();
 
         assertEquals(2, threads.size());
         threads.forEach(Runnable::run);
@@ -40,8 +41,8 @@ class HostLookupsTest {
 
     @Test
     void nameIsDequeuedWhenItsLastCallerCancels() {
-        var patient = lookups.lookUp("a");
-        lookups.lookUp("a").cancel(false);
+        var patient = lookups.resolveAsync("a");
+        lookups.resolveAsync("a").cancel(false);
         assertThrows(UnknownHostException.class, () -> lookups.resolve("b", 1, 1));
 
         threads.forEach(Runnable::run);
@@ -51,17 +52,19 @@ class HostLookupsTest {
 
     @Test
     void knownNameKeepsItsAddressWhileAllThreadsAreBusy() {
-        var _ = lookups.lookUp("known");
+        var _ = lookups.resolveAsync("known");
         threads.removeFirst().run();
-        var others = Stream.of("a", "b", "c").map(lookups::lookUp).toList();
+        var others = Stream.of("a", "b", "c").map(lookups::resolveAsync).toList();
 
-        assertEquals(List.of(FOUND), lookups.lookUp("known").resultNow());
+        assertEquals(List.of(FOUND), lookups.resolveAsync("known").resultNow());
         assertTrue(others.stream().noneMatch(CompletableFuture::isDone));
     }
 
     @Test
     void ipAddressesNeedNoThread() {
-        assertTrue(Stream.of("127.0.0.1", "::1", "[::1]").map(lookups::lookUp).allMatch(CompletableFuture::isDone));
+        assertTrue(Stream.of("127.0.0.1", "::1", "[::1]")
+                .map(lookups::resolveAsync)
+                .allMatch(CompletableFuture::isDone));
         assertEquals(List.of(), threads);
     }
 

@@ -23,25 +23,25 @@ class LoopWatchTest {
     @Test
     void aLoopThatDoesNotAnswerFor30SecondsIsStuck() {
         watch.addLoops(List.<Executor>of(tasks::add, Runnable::run));
-        assertTrue(watch.isResponsive());
+        assertTrue(watch.checkResponsiveAndProbe());
         pass(30);
-        assertTrue(watch.isResponsive());
+        assertTrue(watch.checkResponsiveAndProbe());
         pass(1);
-        assertFalse(watch.isResponsive());
+        assertFalse(watch.checkResponsiveAndProbe());
         assertEquals(1, tasks.size(), "a loop that has not answered is not asked again");
 
         tasks.remove().run();
-        assertTrue(watch.isResponsive());
+        assertTrue(watch.checkResponsiveAndProbe());
     }
 
     @Test
     void timeBetweenChecksDoesNotCountAsAStall() {
         watch.addLoops(List.<Executor>of(tasks::add));
         pass(3_600);
-        assertTrue(watch.isResponsive());
+        assertTrue(watch.checkResponsiveAndProbe());
         tasks.remove().run();
         pass(3_600);
-        assertTrue(watch.isResponsive());
+        assertTrue(watch.checkResponsiveAndProbe());
     }
 
     @Test
@@ -66,7 +66,7 @@ class LoopWatchTest {
         }));
         watch.submitProbes();
         pass(60);
-        assertTrue(watch.isResponsive());
+        assertTrue(watch.checkResponsiveAndProbe());
     }
 
     private void pass(long seconds) {

@@ -14,12 +14,12 @@ class OutgoingChargeTest {
         var next = new OutgoingCharge();
         int allBytes = (int) (OutgoingCharge.TOTAL_HEAP_BYTES_MAX / HandshakeLimit.HEAP_BYTES_PER_RECEIVED_BYTE);
         try {
-            assertTrue(stalled.tryGrowTo(allBytes));
-            assertTrue(next.tryGrowTo(OutgoingCharge.UNCHARGED_BYTES_MAX));
-            assertFalse(next.tryGrowTo(OutgoingCharge.HANDSHAKE_BYTES_MAX));
+            assertTrue(stalled.tryChargeForReceived(allBytes));
+            assertTrue(next.tryChargeForReceived(OutgoingCharge.UNCHARGED_BYTES_MAX));
+            assertFalse(next.tryChargeForReceived(OutgoingCharge.HANDSHAKE_BYTES_MAX));
 
             stalled.release();
-            assertTrue(next.tryGrowTo(OutgoingCharge.HANDSHAKE_BYTES_MAX));
+            assertTrue(next.tryChargeForReceived(OutgoingCharge.HANDSHAKE_BYTES_MAX));
         } finally {
             stalled.release();
             next.release();
@@ -30,21 +30,21 @@ class OutgoingChargeTest {
     void manySmallHandshakesNeedRoomInTheHeap() {
         var hasHeap = new AtomicBoolean();
         var stalled = Stream.generate(() -> new OutgoingCharge(hasHeap::get))
-                .limit(OutgoingCharge.HEAP_EXEMPT_HANDSHAKES_MAX)
+                .limit(OutgoingCharge.HANDSHAKES_BEFORE_HEAP_CHECK)
                 .toList();
         var next = new OutgoingCharge(hasHeap::get);
         try {
-            stalled.forEach(charge -> assertTrue(charge.tryGrowTo(1)));
-            assertFalse(next.tryGrowTo(1));
+            stalled.forEach(charge -> assertTrue(charge.tryChargeForReceived(1)));
+            assertFalse(next.tryChargeForReceived(1));
 
             hasHeap.set(true);
-            assertTrue(next.tryGrowTo(1));
+            assertTrue(next.tryChargeForReceived(1));
 
             hasHeap.set(false);
-            assertFalse(next.tryGrowTo(2));
+            assertFalse(next.tryChargeForReceived(2));
 
             stalled.getFirst().release();
-            assertTrue(next.tryGrowTo(2));
+            assertTrue(next.tryChargeForReceived(2));
         } finally {
             stalled.forEach(OutgoingCharge::release);
             next.release();

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PlainHandshakeCheckTest {
-    private static final String ELEMENTS = "30800000".repeat(IndefiniteLengths.COUNT_MAX + 1);
+    private static final String ELEMENTS = "30800000".repeat(IndefiniteLengths.INDEFINITE_LENGTHS_MAX + 1);
 
     private static ByteBuffer records(String type, String content, int recordBytes) {
         var records = content.replaceAll(".{" + 2 * recordBytes + "}", "%s0303%04x$0".formatted(type, recordBytes));

@@ -14,16 +14,16 @@ class PostHandshakeLimitTest {
     @Test
     void busyConnectionMayUpdateItsKeysIndefinitely() throws IOException {
         for (int i = 0; i < 100_000; i++) {
-            limit.addRecord(RECORD_BYTES_MIN << 24, true);
-            limit.addRecord(KEY_UPDATE_BYTES, false);
+            limit.countAndCheckRecord(RECORD_BYTES_MIN << 24, true);
+            limit.countAndCheckRecord(KEY_UPDATE_BYTES, false);
         }
     }
 
     @Test
     void interleavedDataDoesNotResetTheLimit() throws IOException {
-        limit.addRecord(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX, false);
-        limit.addRecord(16 << 10, true);
+        limit.countAndCheckRecord(PostHandshakeLimit.FROM_CLIENT_BYTES_MAX, false);
+        limit.countAndCheckRecord(16 << 10, true);
 
-        assertThrows(IOException.class, () -> limit.addRecord(KEY_UPDATE_BYTES, false));
+        assertThrows(IOException.class, () -> limit.countAndCheckRecord(KEY_UPDATE_BYTES, false));
     }
 }

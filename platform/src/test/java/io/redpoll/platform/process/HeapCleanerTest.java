@@ -20,8 +20,8 @@ class HeapCleanerTest {
     void garbageDoesNotPileUp() {
         for (int minute = 0; minute < 100; minute++) {
             garbage += 5 * MB;
-            cleaner.collectIfDue();
-            assertTrue(garbage <= live + HeapCleaner.SLACK_BYTES, garbage + " bytes");
+            cleaner.collectIfHeapHasDoubled();
+            assertTrue(garbage <= live + HeapCleaner.GC_THRESHOLD_SLACK_BYTES, garbage + " bytes");
         }
         assertTrue(collections < 10, collections + " collections");
     }
@@ -30,14 +30,14 @@ class HeapCleanerTest {
     void manyLiveObjectsCauseOnlyOneCollection() {
         live = 200 * MB;
         for (int minute = 0; minute < 100; minute++) {
-            cleaner.collectIfDue();
+            cleaner.collectIfHeapHasDoubled();
         }
         assertEquals(1, collections);
     }
 
     @Test
     void lowMemoryCausesACollectionOnlyIfThereIsGarbage() {
-        garbage = 2 * HeapCleaner.GARBAGE_BYTES_MIN;
+        garbage = 2 * HeapCleaner.GROWTH_BEFORE_GC_BYTES_MIN;
         for (int i = 0; i < 10; i++) {
             cleaner.collectIfAbove(live / 2);
         }

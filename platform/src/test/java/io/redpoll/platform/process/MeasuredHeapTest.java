@@ -27,7 +27,7 @@ class MeasuredHeapTest {
         long wantedBytes = MeasuredHeap.usedBytesMax() - MeasuredHeap.usedBytes() - grantedBytes / 4;
         assertTrue(MeasuredHeap.allowsGrowth(wantedBytes, wantedBytes));
         var scripts = HeapBudget.COMMANDS.openAccount();
-        scripts.charge(grantedBytes);
+        scripts.forceCharge(grantedBytes);
         try {
             assertFalse(MeasuredHeap.allowsGrowth(wantedBytes, wantedBytes));
         } finally {

@@ -76,7 +76,7 @@ class MemoryCeilingTest {
         assertTrue(ceiling.tryReserve(60 * MIB));
 
         try (var forced = new ForcedReservation(ceiling)) {
-            var write = Thread.ofPlatform().daemon().start(() -> forced.growTo(60 * MIB));
+            var write = Thread.ofPlatform().daemon().start(() -> forced.growToAndAwaitRoom(60 * MIB));
             Await.until("the write waits", () -> write.getState() == Thread.State.TIMED_WAITING);
             ceiling.release(60 * MIB);
             write.join();

@@ -134,7 +134,7 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
 
         private void charge(long bytes) throws IOException {
             if (bytes > UNCHARGED_BYTES_MAX) {
-                HEAP_ACCOUNT.charge(bytes);
+                HEAP_ACCOUNT.forceCharge(bytes);
                 chargedBytes += bytes;
                 // A sentinel has room for one state of each node, which comes in a stream.
                 boolean isPrepaid =

@@ -86,7 +86,7 @@ final class HostResolver extends NameResolver {
     @Override
     public void refresh() {
         if (listener != null && runningLookup == null) {
-            runningLookup = lookups.apply(host).lookUp(host);
+            runningLookup = lookups.apply(host).resolveAsync(host);
             var _ = runningLookup.whenComplete(
                     (found, failure) -> context.execute(() -> reportLookupResult(found, failure)));
         }

@@ -118,7 +118,7 @@ public final class PeerChannels {
     /// A builder for a channel to a port for clients. The caller must not change its channel type.
     public NettyChannelBuilder builderFor(String host, int port) {
         var builder = builderForMasterData(host, port);
-        return hasMemoryLimits && MemoryCeiling.COUNTS_SOCKETS
+        return hasMemoryLimits && MemoryCeiling.COUNTS_SOCKET_BUFFERS
                 ? builder.withOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
                 : builder;
     }
@@ -152,7 +152,7 @@ public final class PeerChannels {
     }
 
     private Channel newSocket(String host, String upgradeRequest) {
-        var socket = FileDescriptors.newSocket();
+        var socket = FileDescriptors.newOutgoingSocket();
         var encryption = tlsContext.get();
         if (encryption != null) {
             handlersBeforeTls.accept(socket.pipeline());

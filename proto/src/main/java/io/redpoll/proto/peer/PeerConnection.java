@@ -49,7 +49,7 @@ public final class PeerConnection {
         this.peerIp = ((InetSocketAddress) channel.remoteAddress()).getAddress().getHostAddress();
         this.user = user;
         this.refusalLog = refusalLog;
-        SocketEviction.markPeer(channel, isTrusted);
+        SocketEviction.trustOrLimitSendBuffer(channel, isTrusted);
         channel.pipeline().addLast(new BeforeGrpc());
         memoryUsage = memory.openUsage(isTrusted, () -> refuse("the memory for peers is used up"));
         channel.pipeline().addLast(new InboundFrames(memoryUsage));

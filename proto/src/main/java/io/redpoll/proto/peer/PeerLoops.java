@@ -13,7 +13,7 @@ final class PeerLoops extends MultiThreadIoEventLoopGroup {
 
     private PeerLoops() {
         super(
-                Cores.USABLE_COUNT,
+                Cores.USABLE_CORE_COUNT,
                 Thread.ofPlatform().name("peer-io-", 0).daemon().factory(),
                 EventLoops.fastestTransport(DefaultSelectStrategyFactory.INSTANCE));
     }

@@ -166,7 +166,7 @@ final class PeerMemory {
                 retainedPeakBytes += moreKeptBytes;
                 ownHeapBytes += moreHeapBytes + moreKeptBytes;
                 ownNativeBytes += moreNativeBytes;
-                connectionsAccount.charge(moreHeapBytes + moreKeptBytes);
+                connectionsAccount.forceCharge(moreHeapBytes + moreKeptBytes);
                 nativeBytes.addAndGet(moreNativeBytes);
             }
         }
@@ -214,14 +214,14 @@ final class PeerMemory {
         }
 
         private synchronized void chargeFrameCopies(long bytes) {
-            (isClosed ? closedConnectionsAccount : connectionsAccount).charge(bytes);
+            (isClosed ? closedConnectionsAccount : connectionsAccount).forceCharge(bytes);
         }
 
         /// Keeps the connection charged until [#endCall()], even if it is closed meanwhile. May close any connection.
         void beginCall() {
             synchronized (this) {
                 if (runningCalls++ == 0) {
-                    closedConnectionsAccount.charge(heapBytesAfterClose);
+                    closedConnectionsAccount.forceCharge(heapBytesAfterClose);
                 }
                 chargeFrameCopies(largestFrameCopyBytes);
             }
@@ -270,9 +270,9 @@ final class PeerMemory {
                     closingNativeBytes.addAndGet(ownClosingNativeBytes);
                     heapBytesAfterClose =
                             Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + retainedPeakBytes);
-                    closedConnectionsAccount.charge(runningCalls > 0 ? heapBytesAfterClose : 0);
+                    closedConnectionsAccount.forceCharge(runningCalls > 0 ? heapBytesAfterClose : 0);
                     connectionsAccount.release(runningCalls * largestFrameCopyBytes);
-                    closedConnectionsAccount.charge(runningCalls * largestFrameCopyBytes);
+                    closedConnectionsAccount.forceCharge(runningCalls * largestFrameCopyBytes);
                 }
                 addCharges(-ownHeapBytes, -ownNativeBytes);
                 isClosed = true;

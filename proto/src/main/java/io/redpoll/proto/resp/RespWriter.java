@@ -27,14 +27,14 @@ public final class RespWriter {
     public static final int INITIAL_BYTES = 4 * 1024;
 
     /// The most bytes of a header. A long, so that sums with it do not overflow an int.
-    private static final long HEADER_BYTES_MAX = 1 + Numbers.LONG_LENGTH_MAX + 2;
+    private static final long HEADER_BYTES_MAX = 1 + Numbers.LONG_TEXT_BYTES_MAX + 2;
 
     private static final short CRLF = 0x0a0d;
     private static final int OK_FIRST_FOUR_BYTES = 0x0d4b4f2b;
 
     /// A writer that is reused keeps a buffer of at most this size. Each thread has about ten, which may grow into
     /// the margin of the [MemoryCeiling].
-    private static final int RETAINED_CAPACITY_MAX = MemoryCeiling.LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
+    private static final int RETAINED_CAPACITY_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
     private static final int SHRINK_THRESHOLD_BYTES = 16 * 1024;
 
     /// The [GrowthCheck] is not called until the buffer grows beyond this size.
@@ -256,7 +256,7 @@ public final class RespWriter {
     /// A whole number as a bulk string.
     public void bulk(long value) {
         ensureWritable(HEADER_BYTES_MAX + HEADER_BYTES_MAX);
-        writeHeaderUnchecked('$', Numbers.lengthOf(value));
+        writeHeaderUnchecked('$', Numbers.decimalLength(value));
         writeAddress += Numbers.write(writeAddress, value);
         writeCrlfUnchecked();
     }
@@ -321,7 +321,7 @@ public final class RespWriter {
     /// Inserts a bulk string at position `mark`, an earlier value of [#size()], before everything that was written
     /// since.
     public void insertBulk(int mark, Slice value) {
-        long bytes = 1L + Numbers.lengthOf(value.length()) + 2 + value.length() + 2;
+        long bytes = 1L + Numbers.decimalLength(value.length()) + 2 + value.length() + 2;
         ensureWritable(bytes);
         int bytesAfterMark = Math.max(0, size() - mark); // the growth check may have removed bytes
         long from = writeAddress - bytesAfterMark;
@@ -335,7 +335,7 @@ public final class RespWriter {
     }
 
     private void insertHeader(char type, int mark, long count) {
-        int digits = Numbers.lengthOf(count);
+        int digits = Numbers.decimalLength(count);
         int headerBytes = digits + 3;
         ensureWritable(headerBytes);
         int elementBytes = Math.max(0, size() - mark); // the growth check may have removed bytes
@@ -569,7 +569,7 @@ public final class RespWriter {
         setBuffer(
                 old == null
                         ? GrowingBuffers.allocate(allocator, (int) Math.max(INITIAL_BYTES, bytes))
-                        : GrowingBuffers.makeRoom(old.writerIndex(size), bytes),
+                        : GrowingBuffers.ensureWritable(old.writerIndex(size), bytes),
                 size);
     }
 

@@ -167,7 +167,7 @@ class OutgoingHandshakeTest {
             plain.startTls(tls, HOST, server.getLocalPort()).in().skipNBytes(records);
 
             // A header, the byte, its type and an authentication tag (RFC 8446, section 5.2).
-            assertTrue(plain.encryptedBytes() >= records * (5L + 1 + 1 + 16));
+            assertTrue(plain.tlsBytesRead() >= records * (5L + 1 + 1 + 16));
         }
     }
 

@@ -90,7 +90,8 @@ final class RespProbe implements Probe {
     private final class Connection extends SimpleChannelInboundHandler<String> {
         private final String user;
         private final String password;
-        private final CompletableFuture<List<InetAddress>> hostLookup = HostLookups.FOR_KNOWN_HOSTS.lookUp(nodeHost);
+        private final CompletableFuture<List<InetAddress>> hostLookup =
+                HostLookups.FOR_KNOWN_HOSTS.resolveAsync(nodeHost);
         private final ReplyDecoder decoder = new ReplyDecoder(replyBytesMax);
         private @Nullable Channel channel;
         private boolean isAuthenticating;

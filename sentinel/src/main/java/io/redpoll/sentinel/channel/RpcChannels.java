@@ -110,7 +110,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
     private final TlsContext tls;
     private final Bootstrap respBootstrap = new Bootstrap()
             .group(probeLoop)
-            .channelFactory(FileDescriptors::newSocket)
+            .channelFactory(FileDescriptors::newOutgoingSocket)
             .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_TIMEOUT_MS)
             .option(ChannelOption.RECVBUF_ALLOCATOR, SMALL_READ_ALLOCATOR)
             .option(ChannelOption.SO_RCVBUF, SocketBuffers.SMALL_BUFFER_BYTES)

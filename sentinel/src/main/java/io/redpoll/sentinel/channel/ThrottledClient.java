@@ -116,10 +116,10 @@ public final class ThrottledClient implements AutoCloseable {
 
         @Override
         public int read(byte[] into, int offset, int length) throws IOException {
-            long encryptedBefore = streams.socket().encryptedBytes();
+            long encryptedBefore = streams.socket().tlsBytesRead();
             int count = streams.in().read(into, offset, length);
             // A TLS record can be almost all padding, which must be decrypted, too.
-            long encrypted = streams.socket().encryptedBytes();
+            long encrypted = streams.socket().tlsBytesRead();
             long bytes = encrypted > 0 ? encrypted - encryptedBefore : count;
             long costNs = NS_PER_BYTE * (READ_OVERHEAD_BYTES + bytes);
             long nowNs = System.nanoTime();

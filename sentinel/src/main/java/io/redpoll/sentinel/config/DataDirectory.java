@@ -141,7 +141,7 @@ public final class DataDirectory implements AutoCloseable {
         if (!readOwnerRecord(directory).equals(owner)) { // a start must succeed on a full disk
             var lines = String.join("\n", owner) + "\n";
             DurableFile.write(directory.resolve(OWNER_FILE_NAME), lines.getBytes(StandardCharsets.UTF_8));
-            DurableFile.forceDirectoryOf(directory);
+            DurableFile.fsyncDirectoryOf(directory);
         }
         return new DataDirectory(directory, channel);
     }

@@ -108,7 +108,7 @@ public record RaftDirectory(Path path) {
         var aside = path.resolveSibling(path.getFileName() + ".damaged");
         FileUtils.deleteFully(aside);
         Files.move(path, aside);
-        DurableFile.forceDirectoryOf(path);
+        DurableFile.fsyncDirectoryOf(path);
         return reason + ". This sentinel has moved it to " + aside + ", and starts as a new member. Check the disk";
     }
 
@@ -118,7 +118,7 @@ public record RaftDirectory(Path path) {
         FileUtils.deleteFully(dropped);
         if (Files.exists(path)) {
             Files.move(path, dropped);
-            DurableFile.forceDirectoryOf(path);
+            DurableFile.fsyncDirectoryOf(path);
             FileUtils.deleteFully(dropped);
         }
     }

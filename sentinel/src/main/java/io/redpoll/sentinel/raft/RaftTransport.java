@@ -166,14 +166,14 @@ final class RaftTransport implements RaftServerRpc {
         var timeout = followerTimeouts.computeIfAbsent(request.getRecipient(), _ -> new GrowingTimeout());
         long beganNs = System.nanoTime();
         try {
-            var reply = call(request, timeout.scale(serverRpcTimeoutMs));
+            var reply = call(request, timeout.scaledTimeout(serverRpcTimeoutMs));
             if (System.nanoTime() - beganNs < TimeUnit.MILLISECONDS.toNanos(serverRpcTimeoutMs)) {
                 timeout.reset();
             }
             return reply;
         } catch (IOException unanswered) {
             if (PeerErrors.isTimeout(unanswered)) {
-                timeout.grow();
+                timeout.doubleUpToLimit();
             } else {
                 timeout.reset();
                 pause(UNREACHABLE_PAUSE_MS);

@@ -46,7 +46,7 @@ final class CommandStream implements Runnable {
     private static final int BATCH_BYTES = 128 << 10;
 
     /// Under a memory limit, pieces are so large that the C library gives their memory back at once.
-    private static final int PIECE_BYTES = MemoryCeiling.LIMIT_BYTES == 0 ? 64 << 10 : 1 << 20;
+    private static final int PIECE_BYTES = MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? 64 << 10 : 1 << 20;
 
     private static final int LARGE_RECORD_BYTES = 1 << 20;
     private static final long IDLE_WAIT_NS = TimeUnit.SECONDS.toNanos(1);
@@ -261,7 +261,7 @@ final class CommandStream implements Runnable {
             command.release();
             return;
         }
-        queueHeapAccount.charge(QUEUED_COMMAND_HEAP_BYTES);
+        queueHeapAccount.forceCharge(QUEUED_COMMAND_HEAP_BYTES);
         queuedCommands.add(command);
         if (isEnded) {
             dropQueuedCommands();
@@ -354,7 +354,7 @@ final class CommandStream implements Runnable {
         freeSentPieces(journalReader.polledBytes());
         throttle.awaitRoom(journalReader.polledBytes());
         try (var room = new MemoryReservation(MemoryCeiling.PROCESS)) {
-            if (room.tryReserveNextStep(journalReader.polledBytes())) {
+            if (room.releaseAndTryReserve(journalReader.polledBytes())) {
                 appendJournalRecords();
             } else {
                 end("there is no memory to send a write of %d bytes".formatted(journalReader.polledBytes()));

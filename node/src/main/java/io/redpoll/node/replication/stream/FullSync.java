@@ -49,7 +49,7 @@ public final class FullSync implements FeedReceiver.Resynchronization {
             long memoryBytes,
             BooleanSupplier isCancelled)
             throws IOException {
-        if (MemoryCeiling.LIMIT_BYTES > 0 && memoryBytes > MemoryCeiling.LIMIT_BYTES) {
+        if (MemoryCeiling.MEMORY_LIMIT_BYTES > 0 && memoryBytes > MemoryCeiling.MEMORY_LIMIT_BYTES) {
             throw new ReplicaFullException();
         }
         this.data = data;

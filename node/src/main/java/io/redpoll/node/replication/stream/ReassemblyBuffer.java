@@ -19,8 +19,8 @@ public final class ReassemblyBuffer implements AutoCloseable {
     /// Somewhat more than the size of the largest record, or of the largest command of a snapshot.
     /// Under a memory limit, there must also be room for its copies in the journal and in the data.
     private static final long BYTES_MAX = Math.min(
-            BufferTooLongException.BYTES_MAX,
-            MemoryCeiling.LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.LIMIT_BYTES / 3);
+            BufferTooLongException.BUFFER_BYTES_MAX,
+            MemoryCeiling.MEMORY_LIMIT_BYTES == 0 ? Long.MAX_VALUE : MemoryCeiling.MEMORY_LIMIT_BYTES / 3);
 
     private static final int RETAINED_CAPACITY_BYTES = 1 << 20;
 
@@ -49,10 +49,10 @@ public final class ReassemblyBuffer implements AutoCloseable {
                     "a record or command of more than %d bytes, the largest possible".formatted(BYTES_MAX));
         }
         if (size > RETAINED_CAPACITY_BYTES) {
-            memoryReservationForCopies.growTo(2L * size); // in the journal and in the data
+            memoryReservationForCopies.growToAndAwaitRoom(2L * size); // in the journal and in the data
             LoadLimit.requireRoomForMasterData(size); // it is copied when the buffer grows, and when it is applied
         }
-        buffer = GrowingBuffers.makeRoom(buffer, length);
+        buffer = GrowingBuffers.ensureWritable(buffer, length);
         buffer.writerIndex(size + length);
         return buffer.internalNioBuffer(size, length);
     }

@@ -124,7 +124,7 @@ public final class ReplicaData implements FeedReceiver.Node, AutoCloseable {
         var limit = data.keyspace().loadLimit();
         snapshots.lockForJournalApply();
         limit.beginReplication();
-        boolean mayKeep = MemoryCeiling.LIMIT_BYTES == 0;
+        boolean mayKeep = MemoryCeiling.MEMORY_LIMIT_BYTES == 0;
         try {
             applyFrames(buffer.address(), buffer.size());
             mayKeep = true;

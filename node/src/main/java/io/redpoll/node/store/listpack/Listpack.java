@@ -215,7 +215,7 @@ public final class Listpack {
     /// The length of an entry as text.
     static int textLength(long entry) {
         if (isNumber(entry)) {
-            return Numbers.lengthOf(number(entry));
+            return Numbers.decimalLength(number(entry));
         }
         int encoding = Memory.getByte(entry) & 0xff;
         if (encoding < 0xc0) {

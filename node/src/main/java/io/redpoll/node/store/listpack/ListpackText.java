@@ -7,7 +7,7 @@ import java.lang.foreign.MemorySegment;
 
 /// Converts listpack entries to text, one at a time, including entries that are stored as numbers.
 public final class ListpackText {
-    private final MemorySegment digits = Arena.ofAuto().allocate(Numbers.LONG_LENGTH_MAX);
+    private final MemorySegment digits = Arena.ofAuto().allocate(Numbers.LONG_TEXT_BYTES_MAX);
     private final Slice view = new Slice();
 
     /// The entry's text, valid until the next call or until the listpack changes.

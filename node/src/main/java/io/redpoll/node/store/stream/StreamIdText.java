@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 
 /// Converts ids of streams to text, one at a time.
 final class StreamIdText {
-    private final MemorySegment textBuffer = Arena.ofAuto().allocate(2L * Numbers.LONG_LENGTH_MAX + 1);
+    private final MemorySegment textBuffer = Arena.ofAuto().allocate(2L * Numbers.LONG_TEXT_BYTES_MAX + 1);
     private final Slice view = new Slice();
 
     /// The id's text, valid until the next call.
