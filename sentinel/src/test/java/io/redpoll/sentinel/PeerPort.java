@@ -76,7 +76,7 @@ public final class PeerPort implements AutoCloseable {
             lines.clear();
             if (command.equals("UPGRADE")) {
                 context.pipeline().remove(this).remove(LineBasedFrameDecoder.class);
-                server.accept(context.channel(), right -> null, false);
+                server.acceptUpgradedConnection(context.channel(), right -> null, false);
             } else {
                 answer(context, command);
             }

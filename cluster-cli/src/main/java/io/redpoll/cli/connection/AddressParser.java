@@ -14,7 +14,7 @@ public final class AddressParser {
         if (!isAddress(text)) {
             throw new TypeConversionException("'" + text + "' is not HOST:PORT");
         }
-        return HostAndPort.parseDisplayed(text);
+        return HostAndPort.parseDisplayText(text);
     }
 
     /// Whether a text is an address, and not a word of a command or the id of a node.

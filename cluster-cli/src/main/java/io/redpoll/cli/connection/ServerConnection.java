@@ -187,7 +187,7 @@ public final class ServerConnection implements AutoCloseable {
                 if (isBroken) {
                     throw new IOException("attempting to read from a broken connection.");
                 }
-                replies.add(client.replyReader().readWhole());
+                replies.add(client.replyReader().readWholeReply());
             }
             return replies;
         } catch (IOException e) {

@@ -111,7 +111,7 @@ final class CommandLine {
         try (var resp = new ServerConnection(node, session.credentials, TIMEOUT_SECONDS * 1000)) {
             resp.call(List.of("READONLY")); // so that a replica serves reads
             var reader = resp.sendForStreaming(words.toArray(byte[][]::new)).replyReader();
-            var received = reader.readAtMost(REPLY_BYTES_MAX);
+            var received = reader.readReplyTruncatedTo(REPLY_BYTES_MAX);
             var reply = isReadOnly ? PasswordHashes.hide(command, received) : received;
             return result.put("reply", ReplyText.formatReply(reply))
                     .put("failed", reply instanceof ReplyReader.Status status && status.isError())

@@ -116,7 +116,7 @@ final class CommandSampler {
     /// Returns whether a command has arrived.
     private boolean readCommand(HostAndPort node, ReplyReader replies) throws IOException {
         try {
-            if (!(replies.readAtMost(LINE_BYTES_MAX) instanceof ReplyReader.Status status)) {
+            if (!(replies.readReplyTruncatedTo(LINE_BYTES_MAX) instanceof ReplyReader.Status status)) {
                 throw new IOException("MONITOR has sent something other than a command");
             }
             if (status.isError()) {

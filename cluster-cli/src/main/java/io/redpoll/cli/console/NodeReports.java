@@ -67,7 +67,7 @@ final class NodeReports {
         try (var resp = new ServerConnection(node, session.credentials)) {
             var reply = resp.sendForStreaming(List.of("PUBSUB", subcommand))
                     .replyReader()
-                    .readAtMost(CHANNEL_LIST_BYTES_MAX);
+                    .readReplyTruncatedTo(CHANNEL_LIST_BYTES_MAX);
             if (reply instanceof ReplyReader.Status refusal) {
                 throw new OperatorException(ReplyText.displayText(refusal));
             }

@@ -57,9 +57,9 @@ final class CommandReplay implements AutoCloseable {
             for (int i = 0; i < requests.count(); i++) {
                 sender.send(requests, i);
             }
-            if (reader.error() != null) {
+            if (reader.protocolError() != null) {
                 throw new OperatorException(
-                        link.master().displayText() + " sent data that is not a command: " + reader.error());
+                        link.master().displayText() + " sent data that is not a command: " + reader.protocolError());
             }
             buffer.skipBytes((int) (next - first));
             consumedBytes += next - first;

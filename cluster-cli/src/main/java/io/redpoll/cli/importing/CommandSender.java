@@ -66,7 +66,8 @@ final class CommandSender {
 
         @Override
         public Slice at(int index) {
-            return argument.point(requests.address(requestIndex, index), requests.length(requestIndex, index));
+            return argument.point(
+                    requests.argumentAddress(requestIndex, index), requests.argumentLength(requestIndex, index));
         }
 
         byte[][] words() {
@@ -284,12 +285,12 @@ final class CommandSender {
     private void sendCurrentCommand(Pipeline master) {
         int largest = 0;
         for (int i = 1; i < currentCommand.count(); i++) {
-            largest = currentCommand.requests.length(currentCommand.requestIndex, i)
-                            > currentCommand.requests.length(currentCommand.requestIndex, largest)
+            largest = currentCommand.requests.argumentLength(currentCommand.requestIndex, i)
+                            > currentCommand.requests.argumentLength(currentCommand.requestIndex, largest)
                     ? i
                     : largest;
         }
-        int length = currentCommand.requests.length(currentCommand.requestIndex, largest);
+        int length = currentCommand.requests.argumentLength(currentCommand.requestIndex, largest);
         boolean isAdd = currentCommand.at(0).is("XADD");
         if (length < STREAMED_ARGUMENT_BYTES_MIN || isAdd) {
             var words = isAdd ? ProducerIds.removeIdmpOption(currentCommand.words()) : currentCommand.words();
@@ -298,7 +299,7 @@ final class CommandSender {
             }
             return;
         }
-        long address = currentCommand.requests.address(currentCommand.requestIndex, largest);
+        long address = currentCommand.requests.argumentAddress(currentCommand.requestIndex, largest);
         master.send(
                 copyArguments(0, largest),
                 length,

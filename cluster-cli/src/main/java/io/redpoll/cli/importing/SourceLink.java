@@ -120,7 +120,7 @@ final class SourceLink implements AutoCloseable {
     Path receiveSnapshot() {
         try {
             try (var out = new BufferedOutputStream(Files.newOutputStream(snapshotFile), BUFFER_BYTES)) {
-                SnapshotTransfer.copy(streamInput, out);
+                SnapshotTransfer.copySnapshot(streamInput, out);
             }
             return snapshotFile;
         } catch (IOException e) {

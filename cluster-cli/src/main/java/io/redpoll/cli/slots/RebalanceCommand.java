@@ -90,7 +90,7 @@ public final class RebalanceCommand implements Callable<Integer> {
             case SLOTS -> throw new IllegalStateException();
             case KEYS -> loads.keyCounts();
             case BYTES -> loads.byteCounts();
-            case LOAD -> loads.weights();
+            case LOAD -> loads.computeSlotWeights();
         };
     }
 

@@ -24,7 +24,7 @@ class ReplyTextTest {
                 2) 1) (integer) 1
                    2) (nil)
                 3) (empty array)
-                4) (error) ERR no""", ReplyText.formatReply(reader.readAtMost(1000)));
+                4) (error) ERR no""", ReplyText.formatReply(reader.readReplyTruncatedTo(1000)));
         assertFalse(reader.isTruncated());
     }
 
@@ -34,7 +34,7 @@ class ReplyTextTest {
             "$4000000000|" + "x".repeat(1000), "*4000000000|" + "$0||".repeat(1000), "*1|".repeat(1000)
         }) {
             var reader = reader(reply);
-            assertTrue(ReplyText.formatReply(reader.readAtMost(900)).length() <= 900);
+            assertTrue(ReplyText.formatReply(reader.readReplyTruncatedTo(900)).length() <= 900);
             assertTrue(reader.isTruncated());
         }
     }
@@ -42,8 +42,8 @@ class ReplyTextTest {
     @Test
     void lineAfterATruncatedLineIsReadCompletely() throws IOException {
         var reader = reader("+" + "x".repeat(100) + "|+next|");
-        assertEquals("x".repeat(9), ReplyText.formatReply(reader.readAtMost(10)));
+        assertEquals("x".repeat(9), ReplyText.formatReply(reader.readReplyTruncatedTo(10)));
         assertTrue(reader.isTruncated());
-        assertEquals("next", ReplyText.formatReply(reader.readAtMost(10)));
+        assertEquals("next", ReplyText.formatReply(reader.readReplyTruncatedTo(10)));
     }
 }

@@ -51,7 +51,7 @@ final class BusConnection {
             HeapBudget.COMMANDS.openAccount(HeapBudget.COMMANDS.bytesMax() / 8);
 
     private final HeapAccount heap = HeapBudget.COMMANDS.openAccount();
-    private final EventLoop loop = PeerChannels.nextLoop();
+    private final EventLoop loop = PeerChannels.nextEventLoop();
     private final String peerHost;
     private final int peerRespPort;
     private final int peerPort;

@@ -241,7 +241,7 @@ public final class ClusterMeetService extends JoiningGrpc.JoiningImplBase implem
     private @Nullable ClusterMap clusterToDissolve(StatusReply other) {
         var own = state.slotMap();
         var theirs = other.getMap();
-        MapCheck.checkAndEstimateBytes(theirs);
+        MapCheck.validateAndEstimateHeapBytes(theirs);
         boolean isRelated = theirs.getNodesList().stream().anyMatch(node -> own.node(node.getId()) != null);
         if (isRelated || !isInCluster(other) || own.version() == 0 || own.node(own.ownNodeId()) == null) {
             throw MembershipLock.retryableError("one of the two nodes has an outdated cluster map");

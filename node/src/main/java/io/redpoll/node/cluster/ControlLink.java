@@ -277,7 +277,7 @@ public final class ControlLink implements AutoCloseable {
             return "it belongs to another cluster";
         }
         try {
-            MapCheck.checkAndEstimateBytes(map);
+            MapCheck.validateAndEstimateHeapBytes(map);
             return "";
         } catch (IllegalArgumentException e) {
             return ErrorText.of(e);

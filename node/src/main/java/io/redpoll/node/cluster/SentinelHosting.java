@@ -216,7 +216,7 @@ public final class SentinelHosting implements AutoCloseable {
                         .getMap(GetMapRequest.getDefaultInstance());
                 if (theirs.getVersion() > newest.getVersion()
                         && !(controlLink.isInCluster() && controlLink.isOfAnotherCluster(theirs))) {
-                    MapCheck.checkAndEstimateBytes(theirs);
+                    MapCheck.validateAndEstimateHeapBytes(theirs);
                     newest = theirs;
                 }
             } catch (StatusRuntimeException | IllegalArgumentException noMap) {

@@ -465,7 +465,7 @@ public final class SentinelStreams implements AutoCloseable {
         }
 
         private void validateAndMeasureMap() {
-            mapBytes = MapCheck.checkAndEstimateBytes(map);
+            mapBytes = MapCheck.validateAndEstimateHeapBytes(map);
             if (totalMapBytes() - mapBytes > TOTAL_MAP_BYTES_MAX) {
                 mapBytes = 0;
                 map = ClusterMap.getDefaultInstance();

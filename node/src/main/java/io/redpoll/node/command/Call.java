@@ -128,7 +128,7 @@ public final class Call implements Arguments, CommandMemory.Owner {
         this.requestIndex = requestIndex;
         int slices = Math.min(argumentCount, arguments.length);
         for (int i = 0; i < slices; i++) {
-            arguments[i].point(requests.address(requestIndex, i), requests.length(requestIndex, i));
+            arguments[i].point(requests.argumentAddress(requestIndex, i), requests.argumentLength(requestIndex, i));
         }
         clearJournalRecord();
         skipsJournal = false;
@@ -205,7 +205,8 @@ public final class Call implements Arguments, CommandMemory.Owner {
         var from = requests;
         return from == null
                 ? explicitArguments[index]
-                : new Slice().point(from.address(requestIndex, index), from.length(requestIndex, index));
+                : new Slice()
+                        .point(from.argumentAddress(requestIndex, index), from.argumentLength(requestIndex, index));
     }
 
     /// Returns the request in RESP, so that another thread can run it. A large request is not copied if possible.

@@ -20,11 +20,12 @@ public final class CommandFinder {
     }
 
     public Command find(Requests requests, int request) {
-        var command = find(nameSlice.point(requests.address(request, 0), requests.length(request, 0)));
+        var command = find(nameSlice.point(requests.argumentAddress(request, 0), requests.argumentLength(request, 0)));
         if (!command.hasSubcommands() || requests.argumentCount(request) < 2) {
             return command;
         }
-        return findSubcommand(command, nameSlice.point(requests.address(request, 1), requests.length(request, 1)));
+        return findSubcommand(
+                command, nameSlice.point(requests.argumentAddress(request, 1), requests.argumentLength(request, 1)));
     }
 
     /// Like [#find(Requests, int)].

@@ -16,7 +16,7 @@ public final class AddressValues {
     public static HostAndPort parse(String text) throws ConfigException {
         try {
             if (text.contains(":") && !text.startsWith("[[")) {
-                return HostAndPort.parseDisplayed(text).requireHostAndValidPort();
+                return HostAndPort.parseDisplayText(text).requireHostAndValidPort();
             }
         } catch (IllegalArgumentException e) {
             // Reported below.

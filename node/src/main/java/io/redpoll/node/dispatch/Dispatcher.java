@@ -321,7 +321,7 @@ public final class Dispatcher implements Runner, ClientLoop {
             batchCommands[i] = commandOf(session, requests, i);
             int at = batchCommands[i].firstKey;
             if (at > 0 && at < requests.argumentCount(i)) {
-                batchFirstKeys[i].point(requests.address(i, at), requests.length(i, at));
+                batchFirstKeys[i].point(requests.argumentAddress(i, at), requests.argumentLength(i, at));
                 prefetchedKeys[prefetchCount++] = batchFirstKeys[i];
             }
         }

@@ -29,7 +29,7 @@ public final class InternalClient implements AutoCloseable {
     private static final RespLimits PARSER_LIMITS = new RespLimits(
             CommandMemory.ARGUMENTS_MAX,
             RespLimits.INTERNAL.argumentBytesMax(),
-            RespLimits.FROM_MASTER.inlineBytesMax(),
+            RespLimits.FROM_MASTER.inlineCommandBytesMax(),
             true);
 
     private static final int EMPTY_ARGUMENT_BYTES = "$0\r\n\r\n".length();
@@ -76,7 +76,7 @@ public final class InternalClient implements AutoCloseable {
     /// An upper limit for the heap memory of the parsed commands, while those in [#commandBuffer()] run or are
     /// held back.
     public long parsedBytesMax() {
-        return Requests.ARGUMENT_PEAK_HEAP_BYTES
+        return Requests.PEAK_HEAP_BYTES_PER_ARGUMENT
                 * Math.min(commandBuffer.size() / EMPTY_ARGUMENT_BYTES, CommandMemory.ARGUMENTS_MAX);
     }
 
@@ -130,7 +130,7 @@ public final class InternalClient implements AutoCloseable {
             }
         }
         commandBuffer.clear();
-        requests.shrink();
+        requests.clearAndShrinkIfLarge();
         return session.reply();
     }
 

@@ -342,7 +342,7 @@ final class KeyWait implements Waiting {
                 if (session.isBlockedCommandReplyMuted()) {
                     reply.release();
                 } else {
-                    session.reply().append(reply);
+                    session.reply().appendAndRelease(reply);
                 }
             }
             resumeSession();

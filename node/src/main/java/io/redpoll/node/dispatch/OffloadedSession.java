@@ -102,7 +102,7 @@ final class OffloadedSession {
             session.wake();
         }
         dispatcher.setOrigin(null);
-        requests.shrink();
+        requests.clearAndShrinkIfLarge();
         dispatcher.releaseKeyPositions();
         dispatcher.releaseCachedBlocks();
         return new Reply(
@@ -125,7 +125,7 @@ final class OffloadedSession {
         long from = request.memoryAddress() + request.readerIndex();
         reader.read(from, from + request.readableBytes(), requests, 1);
         if (requests.count() != 1) {
-            throw new IllegalStateException("a command cannot be read again: " + reader.error());
+            throw new IllegalStateException("a command cannot be read again: " + reader.protocolError());
         }
     }
 }

@@ -176,7 +176,7 @@ final class TransactionDispatcher {
             runsAgain = true;
             throw e;
         } finally {
-            queuedRequests.shrink();
+            queuedRequests.clearAndShrinkIfLarge();
             isRunning = false;
             access.setHoldsAllLocks(false);
             heldSlots.release();

@@ -309,7 +309,7 @@ final class Workers implements Offloader, AutoCloseable {
                     reply.release();
                 } else if (reply.bytes() != null) {
                     session.replyDependencies().noteDataRead(reply.masterGeneration());
-                    session.reply().append(reply.bytes());
+                    session.reply().appendAndRelease(reply.bytes());
                 }
                 session.selectDb(reply.db());
                 session.options().setReadonly(reply.isReadonly());

@@ -205,7 +205,7 @@ public final class ClusterScanCommands implements Family {
             record.bulk(JournalKeywords.DEL);
             var name = new Slice();
             for (int i = 0; i < count; i++) {
-                record.bulk(name.point(parsed.address(0, i), parsed.length(0, i)));
+                record.bulk(name.point(parsed.argumentAddress(0, i), parsed.argumentLength(0, i)));
                 call.keys().delete(name);
             }
         } finally {

@@ -157,7 +157,7 @@ public final class RedisLogFormatter extends Formatter {
         if (thrown == null) {
             return message;
         }
-        if (ErrorText.hasExternalCause(thrown)
+        if (ErrorText.isIoOrPeerFailure(thrown)
                 || String.valueOf(entry.getLoggerName()).startsWith("org.apache.ratis.")) {
             var reason = truncated(ErrorText.of(thrown));
             return message.contains(reason) ? message : message + ": " + reason;

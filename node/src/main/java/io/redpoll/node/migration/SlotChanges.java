@@ -176,7 +176,7 @@ final class SlotChanges implements AutoCloseable {
             }
             at = next;
         }
-        requests.shrink();
+        requests.clearAndShrinkIfLarge();
     }
 
     /// Whether the target must run the current request. If it cannot, the keys that it has become stale.
@@ -241,7 +241,7 @@ final class SlotChanges implements AutoCloseable {
 
         @Override
         public Slice at(int argument) {
-            return new Slice().point(requests.address(0, argument), requests.length(0, argument));
+            return new Slice().point(requests.argumentAddress(0, argument), requests.argumentLength(0, argument));
         }
     }
 }

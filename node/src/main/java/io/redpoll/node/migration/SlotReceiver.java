@@ -279,8 +279,9 @@ public final class SlotReceiver extends SlotReceiverGrpc.SlotReceiverImplBase {
             }
             if (client != null && !data.getCommands().isEmpty()) {
                 client.commandBuffer()
-                        .append(Unpooled.directBuffer(data.getCommands().size())
-                                .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
+                        .appendAndRelease(
+                                Unpooled.directBuffer(data.getCommands().size())
+                                        .writeBytes(data.getCommands().asReadOnlyByteBuffer()));
                 if (!data.getUnfinished()) {
                     refuseIfFailed(reserveHeapAndRunCommands(client));
                     releaseBufferMemory();

@@ -131,7 +131,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
                 runAtomically(address, next, end);
             }
         } finally {
-            requests.shrink();
+            requests.clearAndShrinkIfLarge();
         }
         keyspace.afterReplicatedWrite();
     }
@@ -230,7 +230,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         }
         requests.clear();
         long end = reader.read(address, address + length, requests, 1);
-        var error = reader.error();
+        var error = reader.protocolError();
         if (error != null) {
             throw new IllegalStateException("the snapshot has data that is not a command: " + error);
         }
@@ -350,7 +350,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
         long next = reader.read(from, end, requests, end - from > PARSE_AT_ONCE_BYTES_MAX ? 1 : Integer.MAX_VALUE);
         if (next == from && from < end) {
             throw new IllegalStateException("a record is not a sequence of complete commands: "
-                    + (reader.error() == null ? "it ends too early" : reader.error()));
+                    + (reader.protocolError() == null ? "it ends too early" : reader.protocolError()));
         }
         return next;
     }
@@ -358,7 +358,7 @@ public final class Applier implements DispatchControl, KeyChangeListener, AutoCl
     private Command findCommand(int request) {
         return requireKnownCommand(
                 commandFinder.find(requests, request),
-                commandName.point(requests.address(request, 0), requests.length(request, 0)));
+                commandName.point(requests.argumentAddress(request, 0), requests.argumentLength(request, 0)));
     }
 
     private static Command requireKnownCommand(Command found, Slice name) {

@@ -97,8 +97,8 @@ public final class MasterStreamApplier implements AutoCloseable {
         }
         requests.clear();
         long next = reader.read(address, address + length, requests, Integer.MAX_VALUE);
-        if (reader.error() != null) {
-            throw new IllegalStateException("it sent data that is not a command: " + reader.error());
+        if (reader.protocolError() != null) {
+            throw new IllegalStateException("it sent data that is not a command: " + reader.protocolError());
         }
         requireValidSelects();
         requireReplicableCommands();
@@ -123,7 +123,7 @@ public final class MasterStreamApplier implements AutoCloseable {
                 cancelWait();
             }
         }
-        requests.shrink();
+        requests.clearAndShrinkIfLarge();
         return next - address;
     }
 
@@ -132,7 +132,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     private void requireValidSelects() {
         for (int i = 0; i < requests.count(); i++) {
             if (commandName(i).is("SELECT") && requests.argumentCount(i) == 2) {
-                token.point(requests.address(i, 1), requests.length(i, 1));
+                token.point(requests.argumentAddress(i, 1), requests.argumentLength(i, 1));
                 if (!token.isLong() || token.toLong() < 0 || token.toLong() >= databaseCount) {
                     throw new IllegalStateException("it uses database %s, and there are %d here (databases)"
                             .formatted(token.prefixAsText(20), databaseCount));
@@ -230,7 +230,7 @@ public final class MasterStreamApplier implements AutoCloseable {
     }
 
     private Slice commandName(int request) {
-        return token.point(requests.address(request, 0), requests.length(request, 0));
+        return token.point(requests.argumentAddress(request, 0), requests.argumentLength(request, 0));
     }
 
     /// Whether the master has asked for an acknowledgement since the last call.

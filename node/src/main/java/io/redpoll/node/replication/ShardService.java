@@ -171,7 +171,7 @@ final class ShardService extends ShardGrpc.ShardImplBase {
     @Override
     public void lead(LeadRequest request, StreamObserver<LeadReply> reply) {
         var withoutMap = request.toBuilder().clearMap().build();
-        if (ParsedSize.of(withoutMap) > ParsedSize.RETAINED_BYTES_MAX) {
+        if (ParsedSize.of(withoutMap) > ParsedSize.RETAINED_MESSAGE_BYTES_MAX) {
             sendReply(reply, LeadReply.newBuilder().setReason("the request is too large")::build);
             return;
         }

@@ -407,7 +407,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
             accountArgumentMemory();
         } finally {
             isRunningRequests = false;
-            requests.shrink();
+            requests.clearAndShrinkIfLarge();
         }
         keepPendingInput();
         if (transactionCapacityBytes() > queueBefore) {
@@ -430,7 +430,7 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
         while (buffer.isReadable() && !session.isWaiting() && !session.isClosing() && mayRunRequests()) {
             long from = buffer.memoryAddress() + buffer.readerIndex();
             long end = buffer.memoryAddress() + buffer.writerIndex();
-            long to = Math.min(end, from + reader.knownRequestBytes() + UNACCOUNTED_PARSE_BYTES_MAX);
+            long to = Math.min(end, from + reader.incompleteRequestBytesMin() + UNACCOUNTED_PARSE_BYTES_MAX);
             requests.clear();
             long next = reader.read(from, to, requests, session.isAuthenticated() ? BATCH_REQUESTS_MAX : 1);
             int complete = requests.count();
@@ -450,8 +450,8 @@ final class ClientConnection extends ChannelInboundHandlerAdapter implements Con
                 submitRequestTask();
                 break;
             }
-            if (reader.error() != null && !session.isWaiting() && !session.isClosing()) {
-                session.reply().error("ERR " + reader.error());
+            if (reader.protocolError() != null && !session.isWaiting() && !session.isClosing()) {
+                session.reply().error("ERR " + reader.protocolError());
                 session.markClosing();
             }
             if (complete == 0 && next == from) {

@@ -99,7 +99,7 @@ final class ClientOutput {
     /// @return false if the message was appended, so that the caller must flush the replies
     boolean sendMessage(ByteBuf message) {
         if (!replies.acceptsMoreReplies() && message.readableBytes() < FLUSH_THRESHOLD_BYTES) {
-            session.reply().append(message);
+            session.reply().appendAndRelease(message);
             return false;
         }
         sendReplies();

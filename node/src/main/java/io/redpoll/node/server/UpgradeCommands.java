@@ -57,7 +57,7 @@ public final class UpgradeCommands implements Family {
             throw CommandException.error("UPGRADE is not allowed after SUBSCRIBE, MONITOR or PSYNC");
         }
         var peer = peerRights.toPeerUser(user);
-        if (!peerServer.hasRoomFor(peer)) {
+        if (!peerServer.isBelowConnectionLimitFor(peer)) {
             throw CommandException.error("max number of peers reached");
         }
         boolean isStream = call.count() > 1;
@@ -65,8 +65,8 @@ public final class UpgradeCommands implements Family {
             throw CommandException.SYNTAX;
         }
         boolean mayStayOnClientLoop = isStream && peer.hasRight(Right.REPLICATION);
-        connection.handOverChannel(
-                channel -> peerServer.accept(channel, peer, mayStayOnClientLoop && hasSingleEventLoop(channel)));
+        connection.handOverChannel(channel ->
+                peerServer.acceptUpgradedConnection(channel, peer, mayStayOnClientLoop && hasSingleEventLoop(channel)));
     }
 
     /// If one event loop runs all writes, it also sends them to the replicas. If there are several, none of them may

@@ -229,7 +229,7 @@ class BusTest {
         Await.infoContains(publisher, "cluster", "cluster_bus_links:2");
         long before = HeapBudget.COMMANDS.usedBytes();
         var busy = new CompletableFuture<@Nullable Void>();
-        PeerChannels.nextLoop().parent().forEach(loop -> loop.execute(busy::join));
+        PeerChannels.nextEventLoop().parent().forEach(loop -> loop.execute(busy::join));
 
         try {
             for (int i = 0; i < count; i++) {

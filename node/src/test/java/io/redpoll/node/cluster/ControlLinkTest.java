@@ -225,8 +225,8 @@ class ControlLinkTest {
                 ClusterMap.newBuilder().addMoves(SlotMove.newBuilder().setTarget(text)),
                 ClusterMap.newBuilder().addTransfers(SlotTransfer.newBuilder().setTarget(text)));
 
-        maps.forEach(
-                map -> assertThrows(IllegalArgumentException.class, () -> MapCheck.checkAndEstimateBytes(map.build())));
+        maps.forEach(map ->
+                assertThrows(IllegalArgumentException.class, () -> MapCheck.validateAndEstimateHeapBytes(map.build())));
     }
 
     @Test
@@ -235,18 +235,18 @@ class ControlLinkTest {
         int count = (int) (HeapBudget.COMMANDS.bytesMax() / (8 << 10));
         var map = ClusterMap.newBuilder().addAllShards(Collections.nCopies(count, shard));
 
-        assertThrows(IllegalArgumentException.class, () -> MapCheck.checkAndEstimateBytes(map.build()));
+        assertThrows(IllegalArgumentException.class, () -> MapCheck.validateAndEstimateHeapBytes(map.build()));
     }
 
     @Test
     void mapWithMoreRangesThanSlotsIsRefused() {
         var shard = ShardEntry.newBuilder().addAllSlots(Collections.nCopies(9_000, SlotRanges.range(0, 0)));
         var map = ClusterMap.newBuilder().addShards(shard.setId("a"));
-        MapCheck.checkAndEstimateBytes(map.build());
+        MapCheck.validateAndEstimateHeapBytes(map.build());
 
         map.addShards(shard.setId("b"));
 
-        assertThrows(IllegalArgumentException.class, () -> MapCheck.checkAndEstimateBytes(map.build()));
+        assertThrows(IllegalArgumentException.class, () -> MapCheck.validateAndEstimateHeapBytes(map.build()));
     }
 
     @Test

@@ -215,7 +215,7 @@ class SentinelStreamsTest {
                 .build();
         send(0, node);
 
-        var nothing = MapChanges.between(map, map).orElseThrow();
+        var nothing = MapChanges.computeDiff(map, map).orElseThrow();
         for (int i = 0; i < 20_000; i++) {
             sentinels.get(0).send(nothing);
         }
@@ -247,7 +247,7 @@ class SentinelStreamsTest {
     void nodeAppliesMapChangesAndEndsTheStreamOnAGap() {
         var node = connect(ID, 2);
         var next = map.toBuilder().setVersion(2).removeNodes(1).build();
-        var change = MapChanges.between(map, next).orElseThrow();
+        var change = MapChanges.computeDiff(map, next).orElseThrow();
         sentinels.get(0).send(change);
         Await.until("the new map", () -> node.newestMap().equals(next));
         sentinels.get(0).send(change.toBuilder().setAfter(7).build());

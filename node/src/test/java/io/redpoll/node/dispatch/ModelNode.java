@@ -384,7 +384,8 @@ public final class ModelNode implements AutoCloseable {
         for (int i = 0; i < requests.count(); i++) {
             var arguments = new Slice[requests.argumentCount(i)];
             for (int argument = 0; argument < arguments.length; argument++) {
-                arguments[argument] = new Slice().point(requests.address(i, argument), requests.length(i, argument));
+                arguments[argument] =
+                        new Slice().point(requests.argumentAddress(i, argument), requests.argumentLength(i, argument));
             }
             if (arguments[0].is("SELECT")) {
                 db = (int) arguments[1].toLong();

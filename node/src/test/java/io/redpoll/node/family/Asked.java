@@ -57,11 +57,13 @@ final class Asked {
         var bytes = Slice.of(line + "\r\n");
         var requests = new Requests();
         new RespReader(RespLimits.INTERNAL).read(bytes.address(), bytes.address() + bytes.length(), requests, 1);
-        var name = Slice.of("").point(requests.address(0, 0), requests.length(0, 0));
+        var name = Slice.of("").point(requests.argumentAddress(0, 0), requests.argumentLength(0, 0));
         var command = Objects.requireNonNull(table.find(name), line);
         if (command.hasSubcommands() && requests.argumentCount(0) > 1) {
             command = Objects.requireNonNull(
-                    command.subcommand(Slice.of("").point(requests.address(0, 1), requests.length(0, 1))), line);
+                    command.subcommand(
+                            Slice.of("").point(requests.argumentAddress(0, 1), requests.argumentLength(0, 1))),
+                    line);
         }
         var call = new Call(nobody(DispatchControl.class), keyspace.openAccess(), session, command);
         call.resetForRequest(session, command, requests, 0);

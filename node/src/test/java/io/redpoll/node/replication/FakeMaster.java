@@ -40,7 +40,7 @@ final class FakeMaster extends ReplicationGrpc.ReplicationImplBase implements Au
     /// Answers like a version that has no standby connection.
     @Override
     public void standby(StandbyRequest request, StreamObserver<StandbyHeartbeat> heartbeats) {
-        heartbeats.onError(PeerErrors.METHOD_NOT_OFFERED.asRuntimeException());
+        heartbeats.onError(PeerErrors.METHOD_NOT_OFFERED_STATUS.asRuntimeException());
     }
 
     /// One connection of a replica, which has introduced itself.

@@ -61,7 +61,8 @@ class SessionTest {
         var session = new Session(1, new DiscardingConnection("here"), reply, 0);
         try (var file = FileChannel.open(directory.resolve("replies"), CREATE, READ, WRITE)) {
             var replies = file.map(FileChannel.MapMode.READ_WRITE, 0, BufferTooLongException.BUFFER_BYTES_MAX);
-            reply.append(Unpooled.wrappedBuffer(replies).writerIndex(BufferTooLongException.BUFFER_BYTES_MAX - 100));
+            reply.appendAndRelease(
+                    Unpooled.wrappedBuffer(replies).writerIndex(BufferTooLongException.BUFFER_BYTES_MAX - 100));
         }
         int mark = reply.size();
         session.replyLimit().beginReply(false, mark);

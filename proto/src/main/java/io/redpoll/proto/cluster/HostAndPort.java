@@ -19,12 +19,12 @@ public record HostAndPort(String host, int port) {
     /// @throws IndexOutOfBoundsException if there is no colon
     /// @throws NumberFormatException if the port is not a number
     public static HostAndPort parse(String text) {
-        int colon = text.lastIndexOf(':');
-        return new HostAndPort(text.substring(0, colon), Integer.parseInt(text.substring(colon + 1)));
+        int colonIndex = text.lastIndexOf(':');
+        return new HostAndPort(text.substring(0, colonIndex), Integer.parseInt(text.substring(colonIndex + 1)));
     }
 
     /// Like [#parse(String)], but also accepts the format of [#displayText()].
-    public static HostAndPort parseDisplayed(String text) {
+    public static HostAndPort parseDisplayText(String text) {
         var address = parse(text);
         var host = address.host;
         return host.startsWith("[") && host.endsWith("]")

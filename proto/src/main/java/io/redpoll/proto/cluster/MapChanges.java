@@ -14,21 +14,21 @@ public final class MapChanges {
     private MapChanges() {}
 
     /// The change that turns one map into another; empty if they differ in a way that only a whole map can express.
-    public static Optional<MapChange> between(ClusterMap before, ClusterMap after) {
-        var added = ClusterMap.newBuilder().setVersion(after.getVersion());
+    public static Optional<MapChange> computeDiff(ClusterMap before, ClusterMap after) {
+        var addedEntries = ClusterMap.newBuilder().setVersion(after.getVersion());
         if (!after.getUsers().equals(before.getUsers())) {
-            added.setUsers(after.getUsers());
+            addedEntries.setUsers(after.getUsers());
         }
         var change = MapChange.newBuilder()
                 .setAfter(before.getVersion())
-                .addAllNodes(computeSplices(before.getNodesList(), after.getNodesList(), added::addNodes))
-                .addAllShards(computeSplices(before.getShardsList(), after.getShardsList(), added::addShards))
+                .addAllNodes(computeSplices(before.getNodesList(), after.getNodesList(), addedEntries::addNodes))
+                .addAllShards(computeSplices(before.getShardsList(), after.getShardsList(), addedEntries::addShards))
                 .addAllSentinels(
-                        computeSplices(before.getSentinelsList(), after.getSentinelsList(), added::addSentinels))
-                .addAllMoves(computeSplices(before.getMovesList(), after.getMovesList(), added::addMoves))
+                        computeSplices(before.getSentinelsList(), after.getSentinelsList(), addedEntries::addSentinels))
+                .addAllMoves(computeSplices(before.getMovesList(), after.getMovesList(), addedEntries::addMoves))
                 .addAllTransfers(
-                        computeSplices(before.getTransfersList(), after.getTransfersList(), added::addTransfers))
-                .setAdded(added)
+                        computeSplices(before.getTransfersList(), after.getTransfersList(), addedEntries::addTransfers))
+                .setAdded(addedEntries)
                 .build();
         return apply(before, change).equals(after) ? Optional.of(change) : Optional.empty();
     }
@@ -37,34 +37,39 @@ public final class MapChanges {
     /// their common beginning and their common end.
     private static <T> List<Splice> computeSplices(List<T> before, List<T> after, Consumer<T> onAddedEntry) {
         var splices = new ArrayList<Splice>();
-        int common = Math.min(before.size(), after.size());
+        int shorterSize = Math.min(before.size(), after.size());
         if (before.size() == after.size()) {
-            for (int i = 0; i < common; i++) {
+            for (int i = 0; i < shorterSize; i++) {
                 if (!before.get(i).equals(after.get(i))) {
-                    splices.add(splice(i, 1, 1));
+                    splices.add(newSplice(i, 1, 1));
                     onAddedEntry.accept(after.get(i));
                 }
             }
             return List.copyOf(splices);
         }
-        int head = 0;
-        while (head < common && before.get(head).equals(after.get(head))) {
-            head++;
+        int commonPrefixLength = 0;
+        while (commonPrefixLength < shorterSize
+                && before.get(commonPrefixLength).equals(after.get(commonPrefixLength))) {
+            commonPrefixLength++;
         }
-        int tail = 0;
-        while (head + tail < common
-                && before.get(before.size() - 1 - tail).equals(after.get(after.size() - 1 - tail))) {
-            tail++;
+        int commonSuffixLength = 0;
+        while (commonPrefixLength + commonSuffixLength < shorterSize
+                && before.get(before.size() - 1 - commonSuffixLength)
+                        .equals(after.get(after.size() - 1 - commonSuffixLength))) {
+            commonSuffixLength++;
         }
-        after.subList(head, after.size() - tail).forEach(onAddedEntry);
-        return List.of(splice(head, before.size() - head - tail, after.size() - head - tail));
+        after.subList(commonPrefixLength, after.size() - commonSuffixLength).forEach(onAddedEntry);
+        return List.of(newSplice(
+                commonPrefixLength,
+                before.size() - commonPrefixLength - commonSuffixLength,
+                after.size() - commonPrefixLength - commonSuffixLength));
     }
 
-    private static Splice splice(int index, int removed, int added) {
+    private static Splice newSplice(int index, int removedCount, int addedCount) {
         return Splice.newBuilder()
                 .setIndex(index)
-                .setRemoved(removed)
-                .setAdded(added)
+                .setRemoved(removedCount)
+                .setAdded(addedCount)
                 .build();
     }
 
@@ -76,43 +81,44 @@ public final class MapChanges {
             throw new IllegalArgumentException(
                     "it follows version " + change.getAfter() + ", not version " + before.getVersion());
         }
-        var added = change.getAdded();
-        var map = ClusterMap.newBuilder()
-                .setVersion(added.getVersion())
-                .addAllNodes(applySplices(before.getNodesList(), change.getNodesList(), added.getNodesList()))
-                .addAllShards(applySplices(before.getShardsList(), change.getShardsList(), added.getShardsList()))
-                .addAllSentinels(
-                        applySplices(before.getSentinelsList(), change.getSentinelsList(), added.getSentinelsList()))
-                .addAllMoves(applySplices(before.getMovesList(), change.getMovesList(), added.getMovesList()))
-                .addAllTransfers(
-                        applySplices(before.getTransfersList(), change.getTransfersList(), added.getTransfersList()));
-        if (added.hasUsers() || before.hasUsers()) {
-            map.setUsers(added.hasUsers() ? added.getUsers() : before.getUsers());
+        var addedEntries = change.getAdded();
+        var newMap = ClusterMap.newBuilder()
+                .setVersion(addedEntries.getVersion())
+                .addAllNodes(applySplices(before.getNodesList(), change.getNodesList(), addedEntries.getNodesList()))
+                .addAllShards(
+                        applySplices(before.getShardsList(), change.getShardsList(), addedEntries.getShardsList()))
+                .addAllSentinels(applySplices(
+                        before.getSentinelsList(), change.getSentinelsList(), addedEntries.getSentinelsList()))
+                .addAllMoves(applySplices(before.getMovesList(), change.getMovesList(), addedEntries.getMovesList()))
+                .addAllTransfers(applySplices(
+                        before.getTransfersList(), change.getTransfersList(), addedEntries.getTransfersList()));
+        if (addedEntries.hasUsers() || before.hasUsers()) {
+            newMap.setUsers(addedEntries.hasUsers() ? addedEntries.getUsers() : before.getUsers());
         }
-        return map.build();
+        return newMap.build();
     }
 
-    private static <T> List<T> applySplices(List<T> before, List<Splice> splices, List<T> added) {
+    private static <T> List<T> applySplices(List<T> before, List<Splice> splices, List<T> addedEntries) {
         if (splices.isEmpty()) {
             return before;
         }
-        var after = new ArrayList<T>(before.size() + added.size());
-        int read = 0;
-        int taken = 0;
+        var after = new ArrayList<T>(before.size() + addedEntries.size());
+        int nextOldIndex = 0;
+        int nextAddedIndex = 0;
         for (var splice : splices) {
-            if (splice.getIndex() < read
+            if (splice.getIndex() < nextOldIndex
                     || splice.getRemoved() < 0
                     || splice.getRemoved() > before.size() - splice.getIndex()
                     || splice.getAdded() < 0
-                    || splice.getAdded() > added.size() - taken) {
+                    || splice.getAdded() > addedEntries.size() - nextAddedIndex) {
                 throw new IllegalArgumentException("it names entries that do not exist");
             }
-            after.addAll(before.subList(read, splice.getIndex()));
-            after.addAll(added.subList(taken, taken + splice.getAdded()));
-            read = splice.getIndex() + splice.getRemoved();
-            taken += splice.getAdded();
+            after.addAll(before.subList(nextOldIndex, splice.getIndex()));
+            after.addAll(addedEntries.subList(nextAddedIndex, nextAddedIndex + splice.getAdded()));
+            nextOldIndex = splice.getIndex() + splice.getRemoved();
+            nextAddedIndex += splice.getAdded();
         }
-        after.addAll(before.subList(read, before.size()));
+        after.addAll(before.subList(nextOldIndex, before.size()));
         return after;
     }
 

@@ -13,7 +13,7 @@ import java.util.List;
 /// Checks a cluster map from a peer before it is saved or used. Sentinels with the same heap have lower limits.
 public final class MapCheck {
     /// The heap of a connection to another node.
-    private static final int NODE_CONNECTION_BYTES = 16 << 10;
+    private static final int HEAP_BYTES_PER_NODE_CONNECTION = 16 << 10;
 
     /// The heap of an entry without its slots. A waiting call may keep an entry of an old map, without a charge.
     private static final int ENTRY_BYTES_MAX = 8 << 10;
@@ -31,21 +31,22 @@ public final class MapCheck {
     /// Returns the most heap that the map takes, in bytes.
     ///
     /// @throws IllegalArgumentException with the reason if the map cannot be used
-    public static long checkAndEstimateBytes(ClusterMap map) {
-        long bytes = map.getSerializedSize() + ParsedSize.of(map);
-        boolean fits = bytes <= HeapBudget.PEERS.bytesMax() && areEntryCountsWithinLimits(map);
-        require(fits, "it is too large for the heap of this node");
+    public static long validateAndEstimateHeapBytes(ClusterMap map) {
+        long heapBytes = map.getSerializedSize() + ParsedSize.of(map);
+        boolean isWithinLimits = heapBytes <= HeapBudget.PEERS.bytesMax() && areEntryCountsWithinLimits(map);
+        require(isWithinLimits, "it is too large for the heap of this node");
         checkEntries(map);
-        return bytes;
+        return heapBytes;
     }
 
-    /// The part of [#checkAndEstimateBytes] that is the same with any heap. Sentinels commit no map that fails it.
+    /// The part of [#validateAndEstimateHeapBytes] that is the same with any heap. Sentinels commit no map that
+    /// fails it.
     ///
     /// @throws IllegalArgumentException with the reason
     public static void checkEntries(ClusterMap map) {
-        var ids = new HashSet<String>();
+        var seenNodeIds = new HashSet<String>();
         for (var node : map.getNodesList()) {
-            require(Ids.isValid(node.getId()) && ids.add(node.getId()), "the ID of a node is invalid");
+            require(Ids.isValid(node.getId()) && seenNodeIds.add(node.getId()), "the ID of a node is invalid");
             checkSize(node, ENTRY_BYTES_MAX);
         }
         for (var shard : map.getShardsList()) {
@@ -71,7 +72,7 @@ public final class MapCheck {
 
     private static boolean areEntryCountsWithinLimits(ClusterMap map) {
         return Math.max(map.getNodesCount(), map.getShardsCount())
-                        <= HeapBudget.COMMANDS.bytesMax() / NODE_CONNECTION_BYTES
+                        <= HeapBudget.COMMANDS.bytesMax() / HEAP_BYTES_PER_NODE_CONNECTION
                 && map.getShardsList().stream()
                                 .mapToLong(ShardEntry::getReplicasCount)
                                 .sum()
@@ -89,14 +90,14 @@ public final class MapCheck {
     }
 
     private static void checkSlots(List<SlotRange> ranges) {
-        int count = 0;
+        int slotCount = 0;
         for (var range : ranges) {
-            count += range.getLast() - range.getFirst() + 1;
+            slotCount += range.getLast() - range.getFirst() + 1;
             require(
                     range.getFirst() >= 0
                             && range.getFirst() <= range.getLast()
                             && range.getLast() < HashSlot.COUNT
-                            && count <= HashSlot.COUNT
+                            && slotCount <= HashSlot.COUNT
                             && range.getUnknownFields().getSerializedSize() == 0,
                     "a range of slots is invalid");
         }

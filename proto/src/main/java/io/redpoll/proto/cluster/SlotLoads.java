@@ -7,13 +7,13 @@ import java.util.function.IntToDoubleFunction;
 public final class SlotLoads {
     /// Added to the key count of each slot. In a cluster with few keys or clients, this gives all slots about the same
     /// weight, so that a few keys or commands do not cause slots to move.
-    private static final double BASELINE_KEYS = 10;
+    private static final double BASELINE_KEYS_PER_SLOT = 10;
 
-    private static final double BASELINE_BYTES = 1024;
+    private static final double BASELINE_BYTES_PER_SLOT = 1024;
     private static final double BASELINE_PROCESSOR_SHARE = 1e-5;
 
     /// The total weight of all slots, for each of the three measures.
-    private static final double WEIGHT_PER_MEASURE = 1e12;
+    private static final double TOTAL_WEIGHT_PER_METRIC = 1e12;
 
     private final long[] keyCounts = new long[HashSlot.COUNT];
     private final long[] byteCounts = new long[HashSlot.COUNT];
@@ -44,21 +44,21 @@ public final class SlotLoads {
 
     /// The weight of each slot: the mean of its shares of all keys, all bytes and all processor time, scaled to an
     /// integer.
-    public long[] weights() {
+    public long[] computeSlotWeights() {
         var weights = new long[HashSlot.COUNT];
-        addScaledShares(weights, slot -> keyCounts[slot] + BASELINE_KEYS);
-        addScaledShares(weights, slot -> byteCounts[slot] + BASELINE_BYTES);
+        addScaledShares(weights, slot -> keyCounts[slot] + BASELINE_KEYS_PER_SLOT);
+        addScaledShares(weights, slot -> byteCounts[slot] + BASELINE_BYTES_PER_SLOT);
         addScaledShares(weights, slot -> processorShares[slot] + BASELINE_PROCESSOR_SHARE);
         return weights;
     }
 
-    private static void addScaledShares(long[] weights, IntToDoubleFunction cost) {
-        double all = 0;
+    private static void addScaledShares(long[] weights, IntToDoubleFunction costOfSlot) {
+        double totalCost = 0;
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            all += cost.applyAsDouble(slot);
+            totalCost += costOfSlot.applyAsDouble(slot);
         }
         for (int slot = 0; slot < HashSlot.COUNT; slot++) {
-            weights[slot] += (long) (WEIGHT_PER_MEASURE * cost.applyAsDouble(slot) / all);
+            weights[slot] += (long) (TOTAL_WEIGHT_PER_METRIC * costOfSlot.applyAsDouble(slot) / totalCost);
         }
     }
 }

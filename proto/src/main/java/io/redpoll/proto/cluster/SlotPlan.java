@@ -22,12 +22,12 @@ public record SlotPlan(List<Step> steps) {
 
     /// The moves that any tool has begun and that are not complete yet.
     public static SlotPlan ofUnfinishedMoves(ClusterMap map) {
-        var byId = new HashMap<String, ShardEntry>();
-        map.getShardsList().forEach(shard -> byId.put(shard.getId(), shard));
+        var shardsById = new HashMap<String, ShardEntry>();
+        map.getShardsList().forEach(shard -> shardsById.put(shard.getId(), shard));
         var steps = new ArrayList<Step>();
         for (var move : map.getMovesList()) {
-            var source = byId.get(move.getSource());
-            var target = byId.get(move.getTarget());
+            var source = shardsById.get(move.getSource());
+            var target = shardsById.get(move.getTarget());
             if (source != null && target != null) {
                 steps.add(new Step(move.getSlot(), source, target));
             }
@@ -39,77 +39,81 @@ public record SlotPlan(List<Step> steps) {
     ///
     /// @param movedSlotCount number of slots; not more than the sources have
     public static SlotPlan reshard(List<ShardEntry> sources, ShardEntry target, int movedSlotCount) {
-        int available = sources.stream().mapToInt(SlotPlan::slotCount).sum();
-        if (movedSlotCount > available) {
+        int availableSlotCount = sources.stream().mapToInt(SlotPlan::slotCount).sum();
+        if (movedSlotCount > availableSlotCount) {
             throw new IllegalArgumentException(
-                    "%d slots were requested, and there are %d".formatted(movedSlotCount, available));
+                    "%d slots were requested, and there are %d".formatted(movedSlotCount, availableSlotCount));
         }
-        var wanted = new LinkedHashMap<ShardEntry, Integer>();
-        int left = movedSlotCount;
-        int remainingAvailable = available;
+        var wantedSlotCounts = new LinkedHashMap<ShardEntry, Integer>();
+        int slotsLeftToMove = movedSlotCount;
+        int remainingAvailableSlots = availableSlotCount;
         for (var source : sources) {
-            int given = (int) Math.round((double) left * slotCount(source) / Math.max(1, remainingAvailable));
-            wanted.put(source, slotCount(source) - given);
-            left -= given;
-            remainingAvailable -= slotCount(source);
+            int slotsFromSource = (int)
+                    Math.round((double) slotsLeftToMove * slotCount(source) / Math.max(1, remainingAvailableSlots));
+            wantedSlotCounts.put(source, slotCount(source) - slotsFromSource);
+            slotsLeftToMove -= slotsFromSource;
+            remainingAvailableSlots -= slotCount(source);
         }
-        wanted.put(target, slotCount(target) + movedSlotCount);
-        return toReachSlotCounts(wanted);
+        wantedSlotCounts.put(target, slotCount(target) + movedSlotCount);
+        return planForSlotCounts(wantedSlotCounts);
     }
 
     /// Gives all shards the same number of slots, with as few moves as possible.
     public static SlotPlan rebalance(List<ShardEntry> shards) {
-        return toReachSlotCounts(balancedSlotCounts(shards));
+        return planForSlotCounts(balancedSlotCounts(shards));
     }
 
     /// Gives all shards about the same weight, with few moves: see [WeightBalance].
     ///
-    /// @param weights weight of each slot
-    public static SlotPlan rebalance(List<ShardEntry> shards, long[] weights) {
-        return rebalance(shards, weights, new BitSet());
+    /// @param slotWeights weight of each slot
+    public static SlotPlan rebalance(List<ShardEntry> shards, long[] slotWeights) {
+        return rebalance(shards, slotWeights, new BitSet());
     }
 
     /// Like [#rebalance(List, long[])].
     ///
-    /// @param pinned slots that must not be moved
-    public static SlotPlan rebalance(List<ShardEntry> shards, long[] weights, BitSet pinned) {
-        return new SlotPlan(new WeightBalance(shards, weights, pinned).planSteps());
+    /// @param pinnedSlots slots that must not be moved
+    public static SlotPlan rebalance(List<ShardEntry> shards, long[] slotWeights, BitSet pinnedSlots) {
+        return new SlotPlan(new WeightBalance(shards, slotWeights, pinnedSlots).planSteps());
     }
 
     /// Gives the slots of a shard to the others, so that these have about the same number.
-    public static SlotPlan drainShard(ShardEntry shard, List<ShardEntry> others) {
-        var wanted = balancedSlotCounts(others);
-        wanted.put(shard, 0);
-        return toReachSlotCounts(wanted);
+    public static SlotPlan drainShard(ShardEntry shard, List<ShardEntry> remainingShards) {
+        var wantedSlotCounts = balancedSlotCounts(remainingShards);
+        wantedSlotCounts.put(shard, 0);
+        return planForSlotCounts(wantedSlotCounts);
     }
 
     /// The number of slots for each shard. If the slots cannot be divided equally, the largest shards get one more.
     private static Map<ShardEntry, Integer> balancedSlotCounts(List<ShardEntry> shards) {
-        var sorted = new ArrayList<>(shards);
-        sorted.sort(Comparator.comparingInt(SlotPlan::slotCount).reversed());
-        var shares = new LinkedHashMap<ShardEntry, Integer>();
-        for (int i = 0; i < sorted.size(); i++) {
-            shares.put(sorted.get(i), HashSlot.COUNT / sorted.size() + (i < HashSlot.COUNT % sorted.size() ? 1 : 0));
+        var shardsLargestFirst = new ArrayList<>(shards);
+        shardsLargestFirst.sort(Comparator.comparingInt(SlotPlan::slotCount).reversed());
+        var slotCountsByShard = new LinkedHashMap<ShardEntry, Integer>();
+        for (int i = 0; i < shardsLargestFirst.size(); i++) {
+            slotCountsByShard.put(
+                    shardsLargestFirst.get(i),
+                    HashSlot.COUNT / shardsLargestFirst.size()
+                            + (i < HashSlot.COUNT % shardsLargestFirst.size() ? 1 : 0));
         }
-        return shares;
+        return slotCountsByShard;
     }
 
-    private static SlotPlan toReachSlotCounts(Map<ShardEntry, Integer> wantedSlotCounts) {
+    private static SlotPlan planForSlotCounts(Map<ShardEntry, Integer> wantedSlotCounts) {
         var steps = new ArrayList<Step>();
-        var sources = new ArrayList<Surplus>();
+        var surpluses = new ArrayList<Surplus>();
         wantedSlotCounts.forEach((shard, count) -> {
             if (slotCount(shard) > count) {
-                sources.add(new Surplus(shard, SlotRanges.of(shard.getSlotsList()), slotCount(shard) - count));
+                surpluses.add(new Surplus(shard, SlotRanges.of(shard.getSlotsList()), slotCount(shard) - count));
             }
         });
         for (var entry : wantedSlotCounts.entrySet()) {
-            for (int missing = entry.getValue() - slotCount(entry.getKey());
-                    missing > 0 && !sources.isEmpty();
-                    missing--) {
-                var source = sources.getFirst();
+            for (int missingSlotCount = entry.getValue() - slotCount(entry.getKey());
+                    missingSlotCount > 0 && !surpluses.isEmpty();
+                    missingSlotCount--) {
+                var source = surpluses.getFirst();
                 steps.add(new Step(source.takeHighestSlot(), source.shard, entry.getKey()));
-                if (source.count == 0) {
-                    sources.removeFirst();
+                if (source.surplusSlotCount == 0) {
+                    surpluses.removeFirst();
                 }
             }
         }
@@ -119,19 +123,19 @@ public record SlotPlan(List<Step> steps) {
     /// The slots that a shard gives away, beginning with the highest.
     private static final class Surplus {
         private final ShardEntry shard;
-        private final BitSet slots;
-        private int count;
+        private final BitSet ownedSlots;
+        private int surplusSlotCount;
 
-        Surplus(ShardEntry shard, BitSet slots, int count) {
+        Surplus(ShardEntry shard, BitSet ownedSlots, int surplusSlotCount) {
             this.shard = shard;
-            this.slots = slots;
-            this.count = count;
+            this.ownedSlots = ownedSlots;
+            this.surplusSlotCount = surplusSlotCount;
         }
 
         int takeHighestSlot() {
-            int slot = slots.length() - 1;
-            slots.clear(slot);
-            count--;
+            int slot = ownedSlots.length() - 1;
+            ownedSlots.clear(slot);
+            surplusSlotCount--;
             return slot;
         }
     }
@@ -142,11 +146,12 @@ public record SlotPlan(List<Step> steps) {
 
     /// The slots to move, grouped by the names of the source shard and the target shard.
     public Map<List<String>, BitSet> slotsBySourceAndTarget() {
-        var pairs = new LinkedHashMap<List<String>, BitSet>();
+        var slotsByShardNames = new LinkedHashMap<List<String>, BitSet>();
         for (var step : steps) {
-            pairs.computeIfAbsent(List.of(step.source.getName(), step.target.getName()), pair -> new BitSet())
+            slotsByShardNames
+                    .computeIfAbsent(List.of(step.source.getName(), step.target.getName()), pair -> new BitSet())
                     .set(step.slot);
         }
-        return pairs;
+        return slotsByShardNames;
     }
 }

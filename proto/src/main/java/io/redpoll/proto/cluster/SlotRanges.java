@@ -11,9 +11,9 @@ import java.util.stream.Collectors;
 public final class SlotRanges {
     private SlotRanges() {}
 
-    /// The slots from `first` to `last`, both inclusive.
-    public static SlotRange range(int first, int last) {
-        return SlotRange.newBuilder().setFirst(first).setLast(last).build();
+    /// The slots from `firstSlot` to `lastSlot`, both inclusive.
+    public static SlotRange range(int firstSlot, int lastSlot) {
+        return SlotRange.newBuilder().setFirst(firstSlot).setLast(lastSlot).build();
     }
 
     /// Divides all slots into ranges whose sizes differ by at most one.
@@ -22,14 +22,16 @@ public final class SlotRanges {
     /// 0–5460, 5461–10922 and 10923–16383 (seen with redis-cli 7.0.15).
     public static List<SlotRange> splitEvenly(int masterCount) {
         var ranges = new ArrayList<SlotRange>();
-        double each = (double) HashSlot.COUNT / masterCount;
-        double cursor = 0;
-        int first = 0;
+        double slotsPerMaster = (double) HashSlot.COUNT / masterCount;
+        double exactFirstSlot = 0;
+        int firstSlot = 0;
         for (int master = 0; master < masterCount; master++) {
-            int last = master == masterCount - 1 ? HashSlot.COUNT - 1 : (int) Math.round(cursor + each - 1);
-            ranges.add(range(first, last));
-            first = last + 1;
-            cursor += each;
+            int lastSlot = master == masterCount - 1
+                    ? HashSlot.COUNT - 1
+                    : (int) Math.round(exactFirstSlot + slotsPerMaster - 1);
+            ranges.add(range(firstSlot, lastSlot));
+            firstSlot = lastSlot + 1;
+            exactFirstSlot += slotsPerMaster;
         }
         return ranges;
     }
@@ -71,13 +73,13 @@ public final class SlotRanges {
     public static BitSet parse(String text) {
         var slots = new BitSet(HashSlot.COUNT);
         for (var range : text.isEmpty() ? new String[0] : text.split(" ", -1)) {
-            var ends = range.split("-", -1);
-            int first = Integer.parseInt(ends[0]);
-            int last = Integer.parseInt(ends[ends.length - 1]);
-            if (ends.length > 2 || first > last || last >= HashSlot.COUNT) {
+            var bounds = range.split("-", -1);
+            int firstSlot = Integer.parseInt(bounds[0]);
+            int lastSlot = Integer.parseInt(bounds[bounds.length - 1]);
+            if (bounds.length > 2 || firstSlot > lastSlot || lastSlot >= HashSlot.COUNT) {
                 throw new IllegalArgumentException("no range of slots: " + range);
             }
-            slots.set(first, last + 1);
+            slots.set(firstSlot, lastSlot + 1);
         }
         return slots;
     }
@@ -86,9 +88,9 @@ public final class SlotRanges {
     public static List<SlotRange> fromBitSet(BitSet slots) {
         var ranges = new ArrayList<SlotRange>();
         for (int first = slots.nextSetBit(0); first >= 0; ) {
-            int end = slots.nextClearBit(first);
-            ranges.add(range(first, end - 1));
-            first = slots.nextSetBit(end);
+            int slotAfterRange = slots.nextClearBit(first);
+            ranges.add(range(first, slotAfterRange - 1));
+            first = slots.nextSetBit(slotAfterRange);
         }
         return ranges;
     }

@@ -19,19 +19,21 @@ final class WeightBalance {
     private static final double TOLERATED_IMBALANCE_FRACTION = 0.02;
 
     /// A slot counts as heavy if fewer than this many slots of the same weight would balance the two shards.
-    private static final int HEAVY_SLOT_DIVISOR = 20;
+    private static final int LIGHT_SLOT_WEIGHT_DIVISOR = 20;
 
     private static final Comparator<Load> BY_WEIGHT = Comparator.comparingLong(load -> load.totalWeight);
 
     private final List<Load> shardLoads = new ArrayList<>();
-    private final long toleratedDifference;
+    private final long toleratedWeightDifference;
 
-    /// @param weights weight of each slot
-    /// @param pinned slots that must not be moved
-    WeightBalance(List<ShardEntry> shards, long[] weights, BitSet pinned) {
-        shards.forEach(shard -> shardLoads.add(new Load(shard, weights, pinned)));
-        long all = shardLoads.stream().mapToLong(load -> load.totalWeight).sum();
-        toleratedDifference = (long) (all * TOLERATED_IMBALANCE_FRACTION / Math.max(1, shards.size()));
+    /// @param slotWeights weight of each slot
+    /// @param pinnedSlots slots that must not be moved
+    WeightBalance(List<ShardEntry> shards, long[] slotWeights, BitSet pinnedSlots) {
+        shards.forEach(shard -> shardLoads.add(new Load(shard, slotWeights, pinnedSlots)));
+        long weightOfAllShards =
+                shardLoads.stream().mapToLong(load -> load.totalWeight).sum();
+        toleratedWeightDifference =
+                (long) (weightOfAllShards * TOLERATED_IMBALANCE_FRACTION / Math.max(1, shards.size()));
     }
 
     List<Step> planSteps() {
@@ -45,15 +47,15 @@ final class WeightBalance {
     /// The next slot to move; null if no move would help.
     private @Nullable Step planNextStep() {
         shardLoads.sort(BY_WEIGHT);
-        var lightest = shardLoads.isEmpty() ? null : shardLoads.getFirst();
+        var lightestShard = shardLoads.isEmpty() ? null : shardLoads.getFirst();
         for (var source : shardLoads.reversed()) {
-            if (lightest == null || source.totalWeight - lightest.totalWeight <= toleratedDifference) {
+            if (lightestShard == null || source.totalWeight - lightestShard.totalWeight <= toleratedWeightDifference) {
                 return null;
             }
-            int slot = source.takeSlot((source.totalWeight - lightest.totalWeight) / 2);
+            int slot = source.removeSlotToMove((source.totalWeight - lightestShard.totalWeight) / 2);
             if (slot >= 0) {
-                lightest.totalWeight += source.slotWeights[slot];
-                return new Step(slot, source.shard, lightest.shard);
+                lightestShard.totalWeight += source.slotWeights[slot];
+                return new Step(slot, source.shard, lightestShard.shard);
             }
         }
         return null;
@@ -68,46 +70,46 @@ final class WeightBalance {
         private final BitSet movableSlots;
 
         /// The same slots, the lightest first. Filled when it is first needed.
-        private final TreeSet<Integer> slotsByWeight;
+        private final TreeSet<Integer> movableSlotsByWeight;
 
         private long totalWeight;
 
-        Load(ShardEntry shard, long[] slotWeights, BitSet pinned) {
+        Load(ShardEntry shard, long[] slotWeights, BitSet pinnedSlots) {
             this.shard = shard;
             this.slotWeights = slotWeights;
             movableSlots = SlotRanges.of(shard.getSlotsList());
             totalWeight =
                     movableSlots.stream().mapToLong(slot -> slotWeights[slot]).sum();
-            movableSlots.andNot(pinned);
-            slotsByWeight = new TreeSet<>(Comparator.comparingLong((Integer slot) -> slotWeights[slot])
+            movableSlots.andNot(pinnedSlots);
+            movableSlotsByWeight = new TreeSet<>(Comparator.comparingLong((Integer slot) -> slotWeights[slot])
                     .thenComparing(Comparator.naturalOrder()));
         }
 
         /// Chooses the next slot to move, and removes it.
         ///
         /// @return −1 if every slot is above the limit or has no weight
-        int takeSlot(long weightMax) {
-            if (slotsByWeight.isEmpty()) {
-                movableSlots.stream().forEach(slotsByWeight::add);
+        int removeSlotToMove(long weightMax) {
+            if (movableSlotsByWeight.isEmpty()) {
+                movableSlots.stream().forEach(movableSlotsByWeight::add);
             }
             int slot = heaviestSlotUpTo(weightMax);
             if (slot < 0 || slotWeights[slot] == 0) {
                 return -1;
             }
-            if (slotWeights[slot] <= weightMax / HEAVY_SLOT_DIVISOR) {
+            if (slotWeights[slot] <= weightMax / LIGHT_SLOT_WEIGHT_DIVISOR) {
                 slot = movableSlots.length() - 1;
                 while (slotWeights[slot] > weightMax) {
                     slot = movableSlots.previousSetBit(slot - 1);
                 }
             }
             movableSlots.clear(slot);
-            slotsByWeight.remove(slot);
+            movableSlotsByWeight.remove(slot);
             totalWeight -= slotWeights[slot];
             return slot;
         }
 
         private int heaviestSlotUpTo(long weightMax) {
-            for (var slot : slotsByWeight.descendingSet()) {
+            for (var slot : movableSlotsByWeight.descendingSet()) {
                 if (slotWeights[slot] <= weightMax) {
                     return slot;
                 }

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 /// Puts an exception into words for a log line or an error reply: without names of classes, and without a stack trace.
 public final class ErrorText {
     /// The prefix that Netty puts before the system's reason.
-    private static final Pattern SYSTEM_CALL_PREFIX =
+    private static final Pattern SYSTEM_CALL_PREFIX_PATTERN =
             Pattern.compile("^\\w+\\([\\w.]*\\) failed( with error\\(-?\\d+\\))?: ");
 
     private static final String TIMEOUT_TEXT = "no answer in time";
@@ -44,7 +44,7 @@ public final class ErrorText {
             default ->
                 message == null
                         ? classNameAsWords(failure)
-                        : SYSTEM_CALL_PREFIX.matcher(message).replaceFirst("");
+                        : SYSTEM_CALL_PREFIX_PATTERN.matcher(message).replaceFirst("");
         };
     }
 
@@ -52,8 +52,8 @@ public final class ErrorText {
         if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
             return TIMEOUT_TEXT;
         }
-        var code = status.getCode().name().replace('_', ' ').toLowerCase(Locale.ROOT);
-        return Objects.requireNonNullElse(status.getDescription(), code);
+        var codeAsWords = status.getCode().name().replace('_', ' ').toLowerCase(Locale.ROOT);
+        return Objects.requireNonNullElse(status.getDescription(), codeAsWords);
     }
 
     private static boolean isGrpcStatus(Throwable failure) {
@@ -70,7 +70,7 @@ public final class ErrorText {
     }
 
     /// Whether the network, a peer or the disk has caused a failure. Anything else is a bug, and needs a stack trace.
-    public static boolean hasExternalCause(Throwable failure) {
+    public static boolean isIoOrPeerFailure(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause)
                 .anyMatch(cause -> isGrpcStatus(cause)
                         || cause instanceof IOException

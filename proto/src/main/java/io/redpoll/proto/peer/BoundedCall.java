@@ -43,10 +43,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
             Set.of("redpoll.shard.Replication/Stream", "redpoll.shard.Shard/Agree", "redpoll.shard.Shard/Watch");
 
     /// This much is part of the charge for the call, so that heartbeats and acknowledgements always fit.
-    private static final int PRECHARGED_BYTES = 2 << 10;
+    private static final int PRECHARGED_MESSAGE_BYTES = 2 << 10;
 
     /// From this size on, gRPC reports when it has sent a reply of a stream. [UnsentFrames] charges smaller ones.
-    private static final int LARGE_REPLY_BYTES = 32 << 10;
+    private static final int CHARGED_STREAM_REPLY_BYTES_MIN = 32 << 10;
 
     /// How long a call waits for others to release their memory.
     private static final int MEMORY_WAIT_MS_MAX = 1_000;
@@ -60,10 +60,10 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     private final PeerConnection connection = PeerConnection.current();
     private final PeerMemory.Usage memoryUsage = connection.memoryUsage();
-    private final AtomicLong unsentOverheadBytes = new AtomicLong();
+    private final AtomicLong unsentReplyOverheadBytes = new AtomicLong();
     private final MethodDescriptor<Q, R> method;
-    private final Replies replies;
-    private final boolean isReplication;
+    private final Replies replyingCall;
+    private final boolean isReplicationStream;
 
     /// Dropped at the end of the call, because it may refer to a request, and the peer can keep the stream open.
     private ServerCall.Listener<Q> serviceListener;
@@ -73,73 +73,75 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     private long chargedRequestBytes;
     private boolean isFirstRequest = true;
-    private boolean isRefused;
+    private boolean ignoresFurtherRequests;
 
     /// Whether the service has ended the call. gRPC delivers requests until it has sent that end to the peer.
     private volatile boolean isClosedByService;
 
     @SuppressWarnings("unchecked") // a ServerCall has no requests, only their type
     BoundedCall(ServerMethodDefinition<Q, R> definition, ServerCall<InputStream, R> call, Metadata headers) {
-        replies = new Replies((ServerCall<Q, R>) call);
+        replyingCall = new Replies((ServerCall<Q, R>) call);
         method = definition.getMethodDescriptor();
-        isReplication = method.getFullMethodName().equals("redpoll.shard.Replication/Stream");
-        serviceListener = definition.getServerCallHandler().startCall(replies, headers);
+        isReplicationStream = method.getFullMethodName().equals("redpoll.shard.Replication/Stream");
+        serviceListener = definition.getServerCallHandler().startCall(replyingCall, headers);
         memoryUsage.beginCall();
     }
 
     @Override
-    public void onMessage(InputStream encoded) {
+    public void onMessage(InputStream encodedRequest) {
         // gRPC keeps a single request until the call ends, and a master keeps the first message of a replica.
-        boolean isKept = method.getType().clientSendsOneMessage() || (isFirstRequest && isReplication);
+        boolean isChargedUntilCallEnds =
+                method.getType().clientSendsOneMessage() || (isFirstRequest && isReplicationStream);
         if (isFirstRequest && !method.getType().clientSendsOneMessage()) {
-            awaitRoomOrEndCall();
+            awaitMemoryOrEndCall();
         }
         isFirstRequest = false;
-        long before = chargedRequestBytes;
+        long previouslyChargedBytes = chargedRequestBytes;
         try {
-            if (!isRefused && !isClosedByService) {
-                serviceListener.onMessage(parse(encoded));
+            if (!ignoresFurtherRequests && !isClosedByService) {
+                serviceListener.onMessage(chargeAndParseRequest(encodedRequest));
             }
         } catch (InvalidProtocolBufferException | RuntimeException thrown) {
             failCall(thrown);
         } catch (IOException refused) {
-            isRefused = true;
-            connection.refuse("bad request for " + method.getFullMethodName() + ": " + refused.getMessage());
+            ignoresFurtherRequests = true;
+            connection.logRefusalAndClose(
+                    "bad request for " + method.getFullMethodName() + ": " + refused.getMessage());
         } finally {
-            if (!isKept) {
-                releaseRequestBytesDownTo(before);
+            if (!isChargedUntilCallEnds) {
+                releaseRequestBytesDownTo(previouslyChargedBytes);
             }
         }
     }
 
     /// Ends the call. If the exception reached gRPC, it would do so while another thread may be sending.
     private void failCall(Exception thrown) {
-        isRefused = true;
+        ignoresFurtherRequests = true;
         boolean isMalformed = thrown instanceof InvalidProtocolBufferException
                 || thrown.getCause() instanceof InvalidProtocolBufferException;
         if (!isMalformed) {
             LOG.log(Level.SEVERE, "A call of " + method.getFullMethodName() + " has failed", thrown);
         }
-        replies.closeOnce(
+        replyingCall.closeOnce(
                 Status.UNKNOWN.withDescription(isMalformed ? "malformed request" : "the call has failed"),
                 new Metadata());
     }
 
-    private Q parse(InputStream encoded) throws IOException {
-        int length = encoded.available();
+    private Q chargeAndParseRequest(InputStream encodedRequest) throws IOException {
+        int length = encodedRequest.available();
         if (length > SMALL_REQUEST_BYTES_MAX && !LARGE_REQUEST_METHODS.contains(method.getFullMethodName())) {
             throw new IOException("it is too large");
         }
-        return MessageParser.parse(method.getRequestMarshaller(), encoded, this::chargeRequestBytes);
+        return MessageParser.parse(method.getRequestMarshaller(), encodedRequest, this::chargeRequestBytes);
     }
 
     private void chargeRequestBytes(long bytes) throws IOException {
-        if (bytes <= PRECHARGED_BYTES) {
+        if (bytes <= PRECHARGED_MESSAGE_BYTES) {
             return;
         }
         boolean isRetained = RETAINED_REQUEST_METHODS.contains(method.getFullMethodName());
         if (chargedRequestBytes + bytes > HeapBudget.PEERS.bytesMax()
-                || (isRetained && bytes > ParsedSize.RETAINED_BYTES_MAX)) {
+                || (isRetained && bytes > ParsedSize.RETAINED_MESSAGE_BYTES_MAX)) {
             throw new IOException("it is too large for the heap");
         }
         for (int waitedMs = 0; !memoryUsage.tryChargeMessage(bytes); waitedMs += MEMORY_RETRY_INTERVAL_MS) {
@@ -147,7 +149,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
                 throw new IOException("the connection is closed");
             }
             if (waitedMs >= MEMORY_WAIT_MS_MAX || !Thread.currentThread().isVirtual()) {
-                memoryUsage.makeRoomForMessages();
+                memoryUsage.evictLargestMessageHolder();
                 throw new IOException("the heap has no room for it");
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(MEMORY_RETRY_INTERVAL_MS));
@@ -155,37 +157,37 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         chargedRequestBytes += bytes;
     }
 
-    private void releaseRequestBytesDownTo(long bytes) {
-        if (chargedRequestBytes > bytes) {
-            memoryUsage.releaseMessage(chargedRequestBytes - bytes);
-            chargedRequestBytes = bytes;
+    private void releaseRequestBytesDownTo(long keptBytes) {
+        if (chargedRequestBytes > keptBytes) {
+            memoryUsage.releaseMessage(chargedRequestBytes - keptBytes);
+            chargedRequestBytes = keptBytes;
         }
     }
 
     /// Ends the call unless evicted connections are closed soon. Otherwise many threads would make replies faster than
     /// the event loops free them. The wait comes before the service runs, because a reply may take much heap.
     /// If the peer has left, the service does not run, so that its queued calls cause no more work.
-    private void awaitRoomOrEndCall() {
+    private void awaitMemoryOrEndCall() {
         for (int waitedMs = 0;
-                Thread.currentThread().isVirtual() && memoryUsage.mustWaitForRoom();
+                Thread.currentThread().isVirtual() && memoryUsage.mustAwaitClosingConnections();
                 waitedMs += MEMORY_RETRY_INTERVAL_MS) {
             if (waitedMs >= MEMORY_WAIT_MS_MAX) {
-                isRefused = true;
-                replies.closeOnce(NO_MEMORY_STATUS, new Metadata());
+                ignoresFurtherRequests = true;
+                replyingCall.closeOnce(NO_MEMORY_STATUS, new Metadata());
                 return;
             }
             LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(MEMORY_RETRY_INTERVAL_MS));
         }
-        isRefused |= memoryUsage.isClosed();
+        ignoresFurtherRequests |= memoryUsage.isClosed();
     }
 
     @Override
     public void onHalfClose() {
         try {
             if (method.getType().clientSendsOneMessage()) {
-                awaitRoomOrEndCall();
+                awaitMemoryOrEndCall();
             }
-            if (!isRefused) {
+            if (!ignoresFurtherRequests) {
                 serviceListener.onHalfClose();
             }
         } catch (RuntimeException thrown) {
@@ -195,8 +197,8 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @Override
     public void onReady() {
-        if (replies.isReady() && bufferedReplyBytes.get() > 0) {
-            memoryUsage.charge(0, -bufferedReplyBytes.getAndSet(0));
+        if (replyingCall.isReady() && bufferedReplyBytes.get() > 0) {
+            memoryUsage.chargeAndEvictIfFull(0, -bufferedReplyBytes.getAndSet(0));
         }
         releaseUnsentOverhead();
         try {
@@ -208,32 +210,32 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
     @Override
     public void onCancel() {
-        releaseChargesAndListener().onCancel();
+        releaseChargesAndTakeListener().onCancel();
     }
 
     /// A call that has [failed][#failCall] is complete, too. The service must then clean up.
     @Override
     public void onComplete() {
         if (isClosedByService) {
-            releaseChargesAndListener().onComplete();
+            releaseChargesAndTakeListener().onComplete();
         } else {
             onCancel();
         }
     }
 
     /// @return the service, for its last callback
-    private ServerCall.Listener<Q> releaseChargesAndListener() {
+    private ServerCall.Listener<Q> releaseChargesAndTakeListener() {
         memoryUsage.endCall();
         releaseRequestBytesDownTo(0);
         releaseUnsentOverhead();
-        memoryUsage.charge(0, -bufferedReplyBytes.getAndSet(Long.MIN_VALUE));
-        var former = serviceListener;
+        memoryUsage.chargeAndEvictIfFull(0, -bufferedReplyBytes.getAndSet(Long.MIN_VALUE));
+        var formerListener = serviceListener;
         serviceListener = new EndedCall<>();
-        return former;
+        return formerListener;
     }
 
     private void releaseUnsentOverhead() {
-        memoryUsage.charge(-unsentOverheadBytes.getAndSet(0), 0);
+        memoryUsage.chargeAndEvictIfFull(-unsentReplyOverheadBytes.getAndSet(0), 0);
     }
 
     private static final class EndedCall<Q> extends ServerCall.Listener<Q> {}
@@ -241,7 +243,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
     /// The lock keeps the end of the call from freeing the buffer into which another thread writes a reply.
     private final class Replies extends SimpleForwardingServerCall<Q, R> {
         @GuardedBy("this")
-        private boolean hasEnded;
+        private boolean isCallClosed;
 
         Replies(ServerCall<Q, R> call) {
             super(call);
@@ -255,7 +257,7 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
 
         @Override
         public synchronized void sendHeaders(Metadata headers) {
-            if (!hasEnded) {
+            if (!isCallClosed) {
                 super.sendHeaders(headers);
             }
         }
@@ -263,25 +265,27 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         @Override
         public void sendMessage(R reply) {
             // The replication service limits its buffers itself.
-            int bytes = isReplication ? 0 : ((Message) reply).getSerializedSize();
+            int replyBytes = isReplicationStream ? 0 : ((Message) reply).getSerializedSize();
             // UnsentFrames charges a reply, too, but only when the event loop gets to it.
-            int bytesMin = method.getType().serverSendsOneMessage() ? PRECHARGED_BYTES : LARGE_REPLY_BYTES;
-            if (bytes >= bytesMin && memoryUsage.mustDropReplies()) {
+            int chargedReplyBytesMin = method.getType().serverSendsOneMessage()
+                    ? PRECHARGED_MESSAGE_BYTES
+                    : CHARGED_STREAM_REPLY_BYTES_MIN;
+            if (replyBytes >= chargedReplyBytesMin && memoryUsage.mustDropReplies()) {
                 closeOnce(NO_MEMORY_STATUS, new Metadata());
                 return;
             }
-            if (bytes >= bytesMin && bufferedReplyBytes.getAndAdd(bytes) >= 0) {
-                memoryUsage.charge(0, bytes);
+            if (replyBytes >= chargedReplyBytesMin && bufferedReplyBytes.getAndAdd(replyBytes) >= 0) {
+                memoryUsage.chargeAndEvictIfFull(0, replyBytes);
                 if (memoryUsage.isClosed()) {
                     return;
                 }
             }
             if (!isReady() && !isCancelled()) {
-                unsentOverheadBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
-                memoryUsage.charge(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
+                unsentReplyOverheadBytes.addAndGet(InboundFrames.BUFFER_OVERHEAD_BYTES);
+                memoryUsage.chargeAndEvictIfFull(InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
             }
             synchronized (this) {
-                if (!hasEnded) {
+                if (!isCallClosed) {
                     super.sendMessage(reply);
                 }
             }
@@ -294,8 +298,8 @@ final class BoundedCall<Q, R> extends ServerCall.Listener<InputStream> {
         }
 
         synchronized void closeOnce(Status status, Metadata trailers) {
-            if (!hasEnded) {
-                hasEnded = true;
+            if (!isCallClosed) {
+                isCallClosed = true;
                 super.close(status, trailers);
             }
         }

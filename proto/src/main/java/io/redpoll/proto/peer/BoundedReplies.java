@@ -26,31 +26,32 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
     private static final HeapAccount HEAP_ACCOUNT = HeapBudget.PEERS.openAccount();
 
     /// Smaller amounts are not charged, so that heartbeats and votes always fit.
-    private static final int UNCHARGED_BYTES_MAX = 4 << 10;
+    private static final int UNCHARGED_REPLY_BYTES_MAX = 4 << 10;
 
     /// The limit for the state of a node, which a sentinel keeps for each node.
-    private static final int NODE_STATE_BYTES_MAX = 32 << 10;
+    private static final int NODE_STATE_REPLY_BYTES_MAX = 32 << 10;
 
-    private static final int TEXT_LENGTH_MAX = 4 << 10;
+    private static final int STRING_FIELD_LENGTH_MAX = 4 << 10;
 
     @Override
     @SuppressWarnings("unchecked") // only the listener gets replies, and it is replaced
     public <Q, R> ClientCall<Q, R> interceptCall(MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-        var unparsed = next.newCall(
+        var rawReplyCall = next.newCall(
                 method.toBuilder(method.getRequestMarshaller(), this).build(), options);
-        return new SimpleForwardingClientCall<>((ClientCall<Q, R>) unparsed) {
-            private volatile boolean expectsNodeState = "redpoll.shard.Shard".equals(method.getServiceName())
+        return new SimpleForwardingClientCall<>((ClientCall<Q, R>) rawReplyCall) {
+            private volatile boolean expectsNodeStateReply = "redpoll.shard.Shard".equals(method.getServiceName())
                     && !"GiveSlot".equals(method.getBareMethodName());
 
             @Override
             public void start(Listener<R> listener, Metadata headers) {
-                unparsed.start(new Receiver<>(unparsed, method, listener, () -> expectsNodeState), headers);
+                rawReplyCall.start(
+                        new Receiver<>(rawReplyCall, method, listener, () -> expectsNodeStateReply), headers);
             }
 
             @Override
             public void sendMessage(Q request) {
-                if (expectsNodeState && request instanceof StatusRequest status && status.getWithMap()) {
-                    expectsNodeState = false;
+                if (expectsNodeStateReply && request instanceof StatusRequest status && status.getWithMap()) {
+                    expectsNodeStateReply = false;
                 }
                 super.sendMessage(request);
             }
@@ -70,20 +71,20 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
     /// Truncates the reason of a reply and its other texts, and drops its unknown fields, because the caller may keep
     /// them after the charge has ended. A reply without such texts stays as it is: it is a map, or data.
     @SuppressWarnings("unchecked") // a builder makes a message of the same class
-    static <R> R withTruncatedTexts(R reply) {
+    static <R> R withTruncatedStringFields(R reply) {
         var message = (Message) reply;
-        Message.Builder shortened = null;
+        Message.Builder truncatedReply = null;
         for (var field : message.getDescriptorForType().getFields()) {
             if (field.getType() == FieldDescriptor.Type.STRING && !field.isRepeated()) {
-                shortened = shortened == null ? message.toBuilder() : shortened;
-                if (message.getField(field) instanceof String text && text.length() > TEXT_LENGTH_MAX) {
-                    shortened.setField(field, text.substring(0, TEXT_LENGTH_MAX));
+                truncatedReply = truncatedReply == null ? message.toBuilder() : truncatedReply;
+                if (message.getField(field) instanceof String text && text.length() > STRING_FIELD_LENGTH_MAX) {
+                    truncatedReply.setField(field, text.substring(0, STRING_FIELD_LENGTH_MAX));
                 }
             }
         }
-        return shortened == null
+        return truncatedReply == null
                 ? reply
-                : (R) shortened
+                : (R) truncatedReply
                         .setUnknownFields(UnknownFieldSet.getDefaultInstance())
                         .build();
     }
@@ -91,8 +92,8 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
     private static final class Receiver<R> extends ClientCall.Listener<InputStream> {
         private final ClientCall<?, ?> call;
         private final MethodDescriptor<?, R> method;
-        private final BooleanSupplier expectsNodeState;
-        private long chargedBytes;
+        private final BooleanSupplier expectsNodeStateReply;
+        private long chargedHeapBytes;
 
         /// Dropped at the end of the call, because Netty keeps the stream until the server has read its end.
         private ClientCall.Listener<R> callerListener;
@@ -101,18 +102,18 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
                 ClientCall<?, ?> call,
                 MethodDescriptor<?, R> method,
                 ClientCall.Listener<R> callerListener,
-                BooleanSupplier expectsNodeState) {
+                BooleanSupplier expectsNodeStateReply) {
             this.call = call;
             this.method = method;
             this.callerListener = callerListener;
-            this.expectsNodeState = expectsNodeState;
+            this.expectsNodeStateReply = expectsNodeStateReply;
         }
 
         @Override
-        public void onMessage(InputStream encoded) {
+        public void onMessage(InputStream encodedReply) {
             try {
-                var reply = MessageParser.parse(method.getResponseMarshaller(), encoded, this::charge);
-                callerListener.onMessage(chargedBytes > 0 ? withTruncatedTexts(reply) : reply);
+                var reply = MessageParser.parse(method.getResponseMarshaller(), encodedReply, this::chargeHeapOrThrow);
+                callerListener.onMessage(chargedHeapBytes > 0 ? withTruncatedStringFields(reply) : reply);
             } catch (IOException refused) {
                 throw abortCall(new UncheckedIOException(refused));
             } catch (RuntimeException thrown) {
@@ -132,14 +133,14 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
             return thrown;
         }
 
-        private void charge(long bytes) throws IOException {
-            if (bytes > UNCHARGED_BYTES_MAX) {
+        private void chargeHeapOrThrow(long bytes) throws IOException {
+            if (bytes > UNCHARGED_REPLY_BYTES_MAX) {
                 HEAP_ACCOUNT.forceCharge(bytes);
-                chargedBytes += bytes;
+                chargedHeapBytes += bytes;
                 // A sentinel has room for one state of each node, which comes in a stream.
-                boolean isPrepaid =
-                        expectsNodeState.getAsBoolean() && !method.getType().serverSendsOneMessage();
-                if ((expectsNodeState.getAsBoolean() && chargedBytes > NODE_STATE_BYTES_MAX)
+                boolean isPrepaid = expectsNodeStateReply.getAsBoolean()
+                        && !method.getType().serverSendsOneMessage();
+                if ((expectsNodeStateReply.getAsBoolean() && chargedHeapBytes > NODE_STATE_REPLY_BYTES_MAX)
                         || (!isPrepaid
                                 && (HEAP_ACCOUNT.usedBytes() > HEAP_ACCOUNT.bytesMax()
                                         || MeasuredHeap.wouldBeExhaustedBy(bytes)))) {
@@ -150,9 +151,9 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         }
 
         private void releaseCharge() {
-            if (chargedBytes > 0) {
-                HEAP_ACCOUNT.release(chargedBytes);
-                chargedBytes = 0;
+            if (chargedHeapBytes > 0) {
+                HEAP_ACCOUNT.release(chargedHeapBytes);
+                chargedHeapBytes = 0;
             }
         }
 
@@ -173,9 +174,9 @@ final class BoundedReplies implements ClientInterceptor, MethodDescriptor.Marsha
         @Override
         public void onClose(Status status, Metadata trailers) {
             releaseCharge();
-            var former = callerListener;
+            var formerListener = callerListener;
             callerListener = new ClientCall.Listener<>() {};
-            former.onClose(status, trailers);
+            formerListener.onClose(status, trailers);
         }
     }
 }

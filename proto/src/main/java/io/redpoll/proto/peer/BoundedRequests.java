@@ -23,10 +23,10 @@ final class BoundedRequests implements ClientInterceptor {
     static final long IN_FLIGHT_BYTES_MAX = Math.max(8 << 20, HeapBudget.PEERS.bytesMax());
 
     /// Smaller requests are not counted, so that heartbeats and votes always fit.
-    private static final int UNCOUNTED_BYTES_MAX = 16 << 10;
+    private static final int UNCOUNTED_REQUEST_BYTES_MAX = 16 << 10;
 
     /// By service, so that nodes which do not read cannot hold up the entries of Raft.
-    private static final Map<String, AtomicLong> USED_BYTES_BY_SERVICE = new ConcurrentHashMap<>();
+    private static final Map<String, AtomicLong> IN_FLIGHT_BYTES_BY_SERVICE = new ConcurrentHashMap<>();
 
     private static final Status REFUSAL_STATUS =
             Status.RESOURCE_EXHAUSTED.withDescription("too many large requests are in progress");
@@ -39,40 +39,41 @@ final class BoundedRequests implements ClientInterceptor {
         }
         return new CountedCall<>(
                 call,
-                USED_BYTES_BY_SERVICE.computeIfAbsent(String.valueOf(method.getServiceName()), _ -> new AtomicLong()));
+                IN_FLIGHT_BYTES_BY_SERVICE.computeIfAbsent(
+                        String.valueOf(method.getServiceName()), _ -> new AtomicLong()));
     }
 
     private static final class CountedCall<Q, R> extends SimpleForwardingClientCall<Q, R> {
-        private final AtomicLong usedBytes;
+        private final AtomicLong serviceInFlightBytes;
         private volatile boolean isRefused;
 
         @GuardedBy("this")
-        private int countedBytes;
+        private int reservedRequestBytes;
 
         @GuardedBy("this")
         private boolean isClosed;
 
-        CountedCall(ClientCall<Q, R> call, AtomicLong usedBytes) {
+        CountedCall(ClientCall<Q, R> call, AtomicLong serviceInFlightBytes) {
             super(call);
-            this.usedBytes = usedBytes;
+            this.serviceInFlightBytes = serviceInFlightBytes;
         }
 
         @Override
         public void start(Listener<R> listener, Metadata headers) {
-            var releasing = new SimpleForwardingClientCallListener<>(listener) {
+            var releasingListener = new SimpleForwardingClientCallListener<>(listener) {
                 @Override
                 public void onClose(Status status, Metadata trailers) {
                     releaseBytes();
                     super.onClose(isRefused ? REFUSAL_STATUS : status, trailers);
                 }
             };
-            super.start(releasing, headers);
+            super.start(releasingListener, headers);
         }
 
         @Override
         public void sendMessage(Q request) {
-            int bytes = request instanceof MessageLite message ? message.getSerializedSize() : 0;
-            isRefused = bytes > UNCOUNTED_BYTES_MAX && !tryReserveBytes(bytes);
+            int requestBytes = request instanceof MessageLite message ? message.getSerializedSize() : 0;
+            isRefused = requestBytes > UNCOUNTED_REQUEST_BYTES_MAX && !tryReserveBytes(requestBytes);
             if (isRefused) {
                 cancel(REFUSAL_STATUS.getDescription(), null);
             } else {
@@ -91,18 +92,18 @@ final class BoundedRequests implements ClientInterceptor {
             if (isClosed) {
                 return false;
             }
-            long otherBytes = usedBytes.getAndAdd(bytes);
-            if (otherBytes > 0 && otherBytes + bytes > IN_FLIGHT_BYTES_MAX) {
-                usedBytes.addAndGet(-bytes);
+            long bytesOfOtherCalls = serviceInFlightBytes.getAndAdd(bytes);
+            if (bytesOfOtherCalls > 0 && bytesOfOtherCalls + bytes > IN_FLIGHT_BYTES_MAX) {
+                serviceInFlightBytes.addAndGet(-bytes);
                 return false;
             }
-            countedBytes = bytes;
+            reservedRequestBytes = bytes;
             return true;
         }
 
         private synchronized void releaseBytes() {
             isClosed = true;
-            usedBytes.addAndGet(-countedBytes);
+            serviceInFlightBytes.addAndGet(-reservedRequestBytes);
         }
     }
 }

@@ -13,19 +13,19 @@ import java.util.concurrent.atomic.AtomicInteger;
 /// Runs the calls on virtual threads, and tells [InboundStreams] when each has ended.
 final class CallCharges extends ServerStreamTracer.Factory implements Executor {
     /// The connection whose frame the current event loop gives to gRPC.
-    static final ScopedValue<InboundStreams> CURRENT_STREAMS = ScopedValue.newInstance();
+    static final ScopedValue<InboundStreams> CURRENT_INBOUND_STREAMS = ScopedValue.newInstance();
 
     /// The heap of a call with a waiting thread.
-    private static final int THREAD_BYTES = 8 << 10;
+    private static final int HEAP_BYTES_PER_THREAD = 8 << 10;
 
     private final ThreadFactory threadFactory =
             Thread.ofVirtual().name("rpc-", 0).factory();
-    private final AtomicInteger threadCount = new AtomicInteger();
+    private final AtomicInteger runningThreadCount = new AtomicInteger();
 
-    private final PeerMemory memory;
+    private final PeerMemory peerMemory;
 
-    CallCharges(PeerMemory memory) {
-        this.memory = memory;
+    CallCharges(PeerMemory peerMemory) {
+        this.peerMemory = peerMemory;
     }
 
     /// Also reports when Netty closes a stream. That can be long after the call, if the peer does not read.
@@ -34,7 +34,7 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
         connection.addListener(new Http2ConnectionAdapter() {
             @Override
             public void onStreamActive(Http2Stream stream) {
-                stream.setProperty(endTaskKey, CURRENT_STREAMS.get().newestStreamEndTask());
+                stream.setProperty(endTaskKey, CURRENT_INBOUND_STREAMS.get().newestStreamEndTask());
             }
 
             @Override
@@ -46,23 +46,24 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
 
     @Override
     public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
-        var streams = CURRENT_STREAMS.get();
-        var end = streams.newestStreamEndTask();
+        var streams = CURRENT_INBOUND_STREAMS.get();
+        var streamEndTask = streams.newestStreamEndTask();
         // A cancelled call may still have its thread and its connection, so these have a limit of their own.
-        if ((long) THREAD_BYTES * threadCount.get() + memory.closedConnectionBytes() > memory.bytesMax()) {
+        if ((long) HEAP_BYTES_PER_THREAD * runningThreadCount.get() + peerMemory.closedConnectionBytes()
+                > peerMemory.bytesMax()) {
             streams.memoryUsage().evict();
         }
         return new ServerStreamTracer() {
             @Override
             public void streamClosed(Status status) {
-                end.run();
+                streamEndTask.run();
             }
         };
     }
 
     @Override
     public void execute(Runnable task) {
-        threadCount.incrementAndGet();
+        runningThreadCount.incrementAndGet();
         threadFactory.newThread(() -> runAndCountThreadExit(task)).start();
     }
 
@@ -70,7 +71,7 @@ final class CallCharges extends ServerStreamTracer.Factory implements Executor {
         try {
             task.run();
         } finally {
-            threadCount.decrementAndGet();
+            runningThreadCount.decrementAndGet();
         }
     }
 }

@@ -11,16 +11,16 @@ import java.util.Set;
 /// a closed stream only after the streams before it, and the peer can keep those waiting. Runs on the connection's
 /// event loop.
 final class ClosedStreams extends Http2ConnectionAdapter {
-    private final Http2RemoteFlowController flowControl;
+    private final Http2RemoteFlowController flowController;
     private final PeerMemory.Usage memoryUsage;
 
     /// Netty's own set cannot be visited while it closes a stream.
     private final Set<Http2Stream> openStreams = new LinkedHashSet<>();
 
-    private long chargedBytes;
+    private long chargedHeapBytes;
 
-    private ClosedStreams(Http2RemoteFlowController flowControl, PeerMemory.Usage memoryUsage) {
-        this.flowControl = flowControl;
+    private ClosedStreams(Http2RemoteFlowController flowController, PeerMemory.Usage memoryUsage) {
+        this.flowController = flowController;
         this.memoryUsage = memoryUsage;
     }
 
@@ -36,9 +36,10 @@ final class ClosedStreams extends Http2ConnectionAdapter {
     @Override
     public void onStreamClosed(Http2Stream stream) {
         openStreams.remove(stream);
-        long moreBytes =
-                openStreams.stream().anyMatch(flowControl::hasFlowControlled) ? PeerMemory.CALL_BYTES : -chargedBytes;
-        chargedBytes += moreBytes;
-        memoryUsage.charge(moreBytes, 0);
+        long chargeDeltaBytes = openStreams.stream().anyMatch(flowController::hasFlowControlled)
+                ? PeerMemory.HEAP_BYTES_PER_CALL
+                : -chargedHeapBytes;
+        chargedHeapBytes += chargeDeltaBytes;
+        memoryUsage.chargeAndEvictIfFull(chargeDeltaBytes, 0);
     }
 }

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// gRPC's own resolver takes a thread for each channel. It also refuses names that are not allowed in a URI, such as
 /// `redis_master`, which services in Compose files often have.
 final class HostResolver extends NameResolver {
-    private static final String SCHEME = "host-lookups";
-    private static final Args.Key<Target> TARGET = Args.Key.create("target");
-    private static final Pattern URI_SAFE_HOST = Pattern.compile("[-A-Za-z0-9.:%\\[\\]]*");
+    private static final String URI_SCHEME = "host-lookups";
+    private static final Args.Key<Target> TARGET_ARGUMENT_KEY = Args.Key.create("target");
+    private static final Pattern URI_SAFE_HOST_PATTERN = Pattern.compile("[-A-Za-z0-9.:%\\[\\]]*");
 
     /// The authority of a host that is not valid in a URI.
     private static final String FALLBACK_AUTHORITY = "peer";
@@ -37,39 +37,39 @@ final class HostResolver extends NameResolver {
         NameResolverRegistry.getDefaultRegistry().register(new Provider());
     }
 
-    private record Target(InetSocketAddress address, Function<String, HostLookups> lookups) {}
+    private record Target(InetSocketAddress address, Function<String, HostLookups> lookupsForHost) {}
 
     private final String host;
     private final int port;
-    private final Function<String, HostLookups> lookups;
-    private final SynchronizationContext context;
+    private final Function<String, HostLookups> lookupsForHost;
+    private final SynchronizationContext synchronizationContext;
     private @Nullable Listener2 listener;
     private @Nullable CompletableFuture<List<InetAddress>> runningLookup;
 
     /// The addresses that the channel has; null if it has none.
     private @Nullable List<InetAddress> reportedAddresses;
 
-    private HostResolver(Target target, SynchronizationContext context) {
+    private HostResolver(Target target, SynchronizationContext synchronizationContext) {
         this.host = target.address().getHostString();
         this.port = target.address().getPort();
-        this.lookups = target.lookups();
-        this.context = context;
+        this.lookupsForHost = target.lookupsForHost();
+        this.synchronizationContext = synchronizationContext;
     }
 
     /// A builder for a channel without gRPC's TLS that uses this resolver.
     ///
-    /// @param lookups called with the host for each lookup
+    /// @param lookupsForHost called with the host for each lookup
     /// @param port may come from a peer; if it is out of range, each connection is refused
-    static NettyChannelBuilder newChannelBuilder(String host, int port, Function<String, HostLookups> lookups) {
+    static NettyChannelBuilder newChannelBuilder(String host, int port, Function<String, HostLookups> lookupsForHost) {
         var address = InetSocketAddress.createUnresolved(host, port < 0 || port > 0xffff ? 0 : port);
-        return NettyChannelBuilder.forTarget(SCHEME + ":///peer", InsecureChannelCredentials.create())
-                .setNameResolverArg(TARGET, new Target(address, lookups));
+        return NettyChannelBuilder.forTarget(URI_SCHEME + ":///peer", InsecureChannelCredentials.create())
+                .setNameResolverArg(TARGET_ARGUMENT_KEY, new Target(address, lookupsForHost));
     }
 
     @Override
     public String getServiceAuthority() {
         try {
-            return URI_SAFE_HOST.matcher(host).matches()
+            return URI_SAFE_HOST_PATTERN.matcher(host).matches()
                     ? new URI(null, null, host, port, null, null, null).getAuthority()
                     : FALLBACK_AUTHORITY;
         } catch (URISyntaxException invalid) {
@@ -78,31 +78,31 @@ final class HostResolver extends NameResolver {
     }
 
     @Override
-    public void start(Listener2 started) {
-        listener = started;
+    public void start(Listener2 newListener) {
+        listener = newListener;
         refresh();
     }
 
     @Override
     public void refresh() {
         if (listener != null && runningLookup == null) {
-            runningLookup = lookups.apply(host).resolveAsync(host);
+            runningLookup = lookupsForHost.apply(host).resolveAsync(host);
             var _ = runningLookup.whenComplete(
-                    (found, failure) -> context.execute(() -> reportLookupResult(found, failure)));
+                    (found, failure) -> synchronizationContext.execute(() -> reportLookupResult(found, failure)));
         }
     }
 
-    private void reportLookupResult(@Nullable List<InetAddress> found, @Nullable Throwable failure) {
+    private void reportLookupResult(@Nullable List<InetAddress> foundAddresses, @Nullable Throwable failure) {
         runningLookup = null;
-        if (listener == null || (found != null && found.equals(reportedAddresses))) {
+        if (listener == null || (foundAddresses != null && foundAddresses.equals(reportedAddresses))) {
             return;
         }
-        reportedAddresses = found;
-        StatusOr<List<EquivalentAddressGroup>> addresses = found == null
+        reportedAddresses = foundAddresses;
+        StatusOr<List<EquivalentAddressGroup>> addresses = foundAddresses == null
                 ? StatusOr.fromStatus(Status.UNAVAILABLE
                         .withDescription("Unable to resolve host " + host)
                         .withCause(failure))
-                : StatusOr.fromValue(found.stream()
+                : StatusOr.fromValue(foundAddresses.stream()
                         .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
                         .toList());
         var _ = listener.onResult2(
@@ -131,13 +131,14 @@ final class HostResolver extends NameResolver {
 
         @Override
         public String getDefaultScheme() {
-            return SCHEME;
+            return URI_SCHEME;
         }
 
         @Override
         public NameResolver newNameResolver(URI target, NameResolver.Args arguments) {
             return new HostResolver(
-                    Objects.requireNonNull(arguments.getArg(TARGET)), arguments.getSynchronizationContext());
+                    Objects.requireNonNull(arguments.getArg(TARGET_ARGUMENT_KEY)),
+                    arguments.getSynchronizationContext());
         }
     }
 }

@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
 /// copy longer: see [PeerMemory.Usage#recordFrameCopy].
 final class InboundFrames extends ChannelDuplexHandler {
     // RFC 9113: after the preface, each frame has a header that begins with the length of its payload, in 24 bits.
-    private static final int PREFACE_BYTES = 24;
-    private static final int HEADER_BYTES = 9;
-    private static final int FRAME_BYTES_MAX = HEADER_BYTES + (16 << 10);
+    private static final int HTTP2_PREFACE_BYTES = 24;
+    private static final int FRAME_HEADER_BYTES = 9;
+    private static final int FRAME_BYTES_MAX = FRAME_HEADER_BYTES + (16 << 10);
 
     /// The heap of the objects around a buffer that waits in a queue. Half of it is for the buffer itself.
     static final int BUFFER_OVERHEAD_BYTES = 352;
@@ -45,22 +45,22 @@ final class InboundFrames extends ChannelDuplexHandler {
     private static final int AVERAGE_FRAME_BYTES_MIN = 4 << 10;
 
     /// A shorter frame is never large for gRPC's `CompositeReadableBuffer`.
-    private static final int LARGE_FRAME_BYTES_MIN = HEADER_BYTES + 1024;
+    private static final int LARGE_FRAME_BYTES_MIN = FRAME_HEADER_BYTES + 1024;
 
     /// A longer frame is always large, even with the most padding.
     private static final int COPIED_FRAME_BYTES_MAX = LARGE_FRAME_BYTES_MIN + 256;
 
     /// gRPC copies a run of 1,000 small frames at once, and no frame could take over their charges.
-    static final int COPYABLE_FRAMES_MAX = 900;
+    static final int HELD_COPYABLE_FRAMES_MAX = 900;
 
     /// gRPC may queue a task for each frame, and these tasks are not charged.
-    static final int SERVER_FRAMES_PER_TURN_MAX = 32;
+    static final int OUTGOING_FRAMES_PER_YIELD = 32;
 
     /// One turn of a connection could otherwise have over 100,000 frames, and delay the others for 20 ms.
-    static final int CLIENT_FRAMES_PER_TURN_MAX = 1_024;
+    static final int INCOMING_FRAMES_PER_YIELD = 1_024;
 
     /// The tasks of a peer's new calls keep these calls alive, also if the connection is closed to make room.
-    static final int CALLS_PER_TURN_MAX = 4;
+    static final int NEW_CALLS_PER_YIELD = 4;
 
     /// A connection that never yields can get replies to 80,000 frames in one turn.
     private static final int UNCHARGED_WRITES_MAX = 256;
@@ -73,23 +73,23 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     private final PeerMemory.Usage memoryUsage;
     private final boolean isOutgoingConnection;
-    private final int framesPerTurnMax;
+    private final int framesPerYield;
     private final InboundStreams streams;
 
     /// How many bytes the frames that gRPC holds lack to reach the average.
-    private final AtomicLong bytesBelowAverageMin = new AtomicLong();
+    private final AtomicLong heldFramesShortfallBytes = new AtomicLong();
 
     /// How many of the frames that gRPC holds it may still copy.
-    private final AtomicInteger copyableFrameCount = new AtomicInteger();
+    private final AtomicInteger heldCopyableFrameCount = new AtomicInteger();
 
     /// The charge of the large frame that gRPC gets just now.
     private @Nullable FrameCharge currentLargeFrameCharge;
 
     private final AtomicBoolean isReadingPaused = new AtomicBoolean();
     private ByteBuf unreadBuffer = Unpooled.EMPTY_BUFFER;
-    private @Nullable Future<?> nextProbe;
+    private @Nullable Future<?> scheduledProbe;
     private boolean hasReadPreface;
-    private boolean hasUnsentFramesHandler;
+    private boolean isUnsentFramesHandlerInstalled;
     private int framesSinceYield;
     private int callsSinceYield;
     private boolean isEncrypted;
@@ -99,28 +99,28 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// The peak since the last charge.
     private int pendingTlsWritesPeak;
 
-    private final ChannelFutureListener onWritten = _ -> pendingTlsWrites--;
-    private long queuedHeapBytes;
-    private long queuedNativeBytes;
+    private final ChannelFutureListener onTlsWriteCompleted = _ -> pendingTlsWrites--;
+    private long chargedQueueHeapBytes;
+    private long chargedQueueNativeBytes;
 
     InboundFrames(PeerMemory.Usage memoryUsage) {
-        this(memoryUsage, false, CLIENT_FRAMES_PER_TURN_MAX);
+        this(memoryUsage, false, INCOMING_FRAMES_PER_YIELD);
     }
 
-    private InboundFrames(PeerMemory.Usage memoryUsage, boolean isOutgoingConnection, int framesPerTurnMax) {
+    private InboundFrames(PeerMemory.Usage memoryUsage, boolean isOutgoingConnection, int framesPerYield) {
         this.memoryUsage = memoryUsage;
         this.isOutgoingConnection = isOutgoingConnection;
-        this.framesPerTurnMax = framesPerTurnMax;
+        this.framesPerYield = framesPerYield;
         this.streams = new InboundStreams(memoryUsage, isOutgoingConnection);
         this.hasReadPreface = isOutgoingConnection;
     }
 
     /// For an outgoing connection: a server sends only frames.
     ///
-    /// @param yieldsToTasks whether the loop's tasks run after each [#SERVER_FRAMES_PER_TURN_MAX] frames. Frames
+    /// @param yieldsToTasks whether the loop's tasks run after each [#OUTGOING_FRAMES_PER_YIELD] frames. Frames
     ///     that wait for them are lost if the connection ends
     static InboundFrames forOutgoingConnection(PeerMemory.Usage usage, boolean yieldsToTasks) {
-        return new InboundFrames(usage, true, yieldsToTasks ? SERVER_FRAMES_PER_TURN_MAX : Integer.MAX_VALUE);
+        return new InboundFrames(usage, true, yieldsToTasks ? OUTGOING_FRAMES_PER_YIELD : Integer.MAX_VALUE);
     }
 
     @Override
@@ -140,40 +140,41 @@ final class InboundFrames extends ChannelDuplexHandler {
         }
         received.release();
         passFramesToGrpc(context);
-        var grpc = hasUnsentFramesHandler ? null : context.pipeline().context(Http2ConnectionHandler.class);
-        if (grpc != null) {
-            hasUnsentFramesHandler = true;
-            context.pipeline().addLast(new UnsentFrames(memoryUsage, grpc));
+        var grpcContext =
+                isUnsentFramesHandlerInstalled ? null : context.pipeline().context(Http2ConnectionHandler.class);
+        if (grpcContext != null) {
+            isUnsentFramesHandlerInstalled = true;
+            context.pipeline().addLast(new UnsentFrames(memoryUsage, grpcContext));
         }
     }
 
     private void passFramesToGrpc(ChannelHandlerContext context) {
-        while (unreadBuffer.readableBytes() >= HEADER_BYTES
+        while (unreadBuffer.readableBytes() >= FRAME_HEADER_BYTES
                 && !memoryUsage.isClosed()
                 && !mustYield()
-                && !shouldPause()) {
-            int length = hasReadPreface
-                    ? HEADER_BYTES + unreadBuffer.getUnsignedMedium(unreadBuffer.readerIndex())
-                    : PREFACE_BYTES;
-            if (length > FRAME_BYTES_MAX) {
+                && !pauseIfGrpcHoldsTooMuch()) {
+            int frameBytes = hasReadPreface
+                    ? FRAME_HEADER_BYTES + unreadBuffer.getUnsignedMedium(unreadBuffer.readerIndex())
+                    : HTTP2_PREFACE_BYTES;
+            if (frameBytes > FRAME_BYTES_MAX) {
                 context.close();
                 break;
             }
-            if (length > unreadBuffer.readableBytes()) {
+            if (frameBytes > unreadBuffer.readableBytes()) {
                 break;
             }
-            int lastId = streams.newestStreamId();
+            int previousNewestStreamId = streams.newestStreamId();
             if (hasReadPreface && !streams.tryAcceptFrame(unreadBuffer)) {
                 context.close();
                 break;
             }
             hasReadPreface = true;
-            passFrameToGrpc(context, length);
+            passFrameToGrpc(context, frameBytes);
             if (unflushedWrites > UNCHARGED_WRITES_MAX) {
-                chargeQueues(context);
+                updateChargeForIoBuffers(context);
             }
             framesSinceYield++;
-            callsSinceYield += streams.newestStreamId() == lastId ? 0 : 1;
+            callsSinceYield += streams.newestStreamId() == previousNewestStreamId ? 0 : 1;
             if (mustYield()) {
                 // With execute(), Netty would run these tasks for up to a second before any timer or socket.
                 var _ = context.executor().schedule(() -> resumeReading(context), 0, TimeUnit.NANOSECONDS);
@@ -188,21 +189,22 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     /// A server gets no probes, because a replica must read the last writes of a master that has crashed.
     private void scheduleProbeIfPaused(ChannelHandlerContext context) {
-        if (isReadingPaused.get() && !isOutgoingConnection && nextProbe == null && !context.isRemoved()) {
-            nextProbe = context.executor().schedule(() -> sendProbe(context), PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
+        if (isReadingPaused.get() && !isOutgoingConnection && scheduledProbe == null && !context.isRemoved()) {
+            scheduledProbe =
+                    context.executor().schedule(() -> sendProbe(context), PROBE_INTERVAL_MS, TimeUnit.MILLISECONDS);
         }
     }
 
     /// A socket that is not read reports neither its end nor an error. Writing to it does, and closes the channel.
     private void sendProbe(ChannelHandlerContext context) {
         if (!isReadingPaused.get()) {
-            nextProbe = null;
+            scheduledProbe = null;
             return;
         }
-        var frame = context.alloc().buffer(HEADER_BYTES);
+        var frame = context.alloc().buffer(FRAME_HEADER_BYTES);
         frame.writeMedium(0).writeByte(PROBE_FRAME_TYPE).writeByte(0).writeInt(0);
         context.writeAndFlush(frame).addListener(written -> {
-            nextProbe = null;
+            scheduledProbe = null;
             if (written.isSuccess()) {
                 scheduleProbeIfPaused(context);
             } else {
@@ -217,33 +219,33 @@ final class InboundFrames extends ChannelDuplexHandler {
                 allocateFrame(context, charge).writeBytes(unreadBuffer, length).retain(); // its charge may still grow
         currentLargeFrameCharge = length >= LARGE_FRAME_BYTES_MIN ? charge : null;
         try {
-            ScopedValue.where(CallCharges.CURRENT_STREAMS, streams).run(() -> context.fireChannelRead(frame));
+            ScopedValue.where(CallCharges.CURRENT_INBOUND_STREAMS, streams).run(() -> context.fireChannelRead(frame));
         } finally {
             currentLargeFrameCharge = null;
             frame.release();
         }
-        if (charge.copiedBytes > 0) {
-            memoryUsage.recordFrameCopy(charge.copiedBytes);
+        if (charge.bytesCopiedByGrpc > 0) {
+            memoryUsage.recordFrameCopy(charge.bytesCopiedByGrpc);
         }
     }
 
     private boolean mustYield() {
-        return framesSinceYield == framesPerTurnMax || callsSinceYield == CALLS_PER_TURN_MAX;
+        return framesSinceYield == framesPerYield || callsSinceYield == NEW_CALLS_PER_YIELD;
     }
 
-    private void beginTurn() {
+    private void resetYieldCounters() {
         framesSinceYield = 0;
         callsSinceYield = 0;
     }
 
     private void resumeReading(ChannelHandlerContext context) {
-        beginTurn();
+        resetYieldCounters();
         passFramesToGrpc(context);
         channelReadComplete(context);
     }
 
     /// Sets the flag before the check, so that a thread that releases a frame at the same time cannot miss it.
-    private boolean shouldPause() {
+    private boolean pauseIfGrpcHoldsTooMuch() {
         if (grpcHoldsTooManyFrames()) {
             isReadingPaused.set(true);
             return grpcHoldsTooManyFrames() || !isReadingPaused.compareAndSet(true, false);
@@ -252,12 +254,12 @@ final class InboundFrames extends ChannelDuplexHandler {
     }
 
     private boolean grpcHoldsTooManyFrames() {
-        return bytesBelowAverageMin.get() > HELD_SMALL_FRAMES_MAX * AVERAGE_FRAME_BYTES_MIN
-                || copyableFrameCount.get() >= COPYABLE_FRAMES_MAX;
+        return heldFramesShortfallBytes.get() > HELD_SMALL_FRAMES_MAX * AVERAGE_FRAME_BYTES_MIN
+                || heldCopyableFrameCount.get() >= HELD_COPYABLE_FRAMES_MAX;
     }
 
     private static ByteBuf allocateFrame(ChannelHandlerContext context, FrameCharge charge) {
-        int length = charge.length;
+        int length = charge.frameBytes;
         if (length <= HEAP_FRAME_BYTES_MAX) {
             return new UnpooledHeapByteBuf(context.alloc(), length, length) {
                 @Override
@@ -279,40 +281,41 @@ final class InboundFrames extends ChannelDuplexHandler {
     /// What a frame counts until gRPC releases it, with the small frames before it that gRPC has copied.
     private final class FrameCharge {
         private final ChannelHandlerContext context;
-        private final int length;
+        private final int frameBytes;
         private int heapBytes = BUFFER_OVERHEAD_BYTES;
-        private int ownBytesBelowAverageMin;
-        private int copiedBytes;
+        private int shortfallFromAverageBytes;
+        private int bytesCopiedByGrpc;
 
-        FrameCharge(ChannelHandlerContext context, int length) {
+        FrameCharge(ChannelHandlerContext context, int frameBytes) {
             this.context = context;
-            this.length = length;
-            ownBytesBelowAverageMin = AVERAGE_FRAME_BYTES_MIN - length;
-            bytesBelowAverageMin.addAndGet(ownBytesBelowAverageMin);
+            this.frameBytes = frameBytes;
+            shortfallFromAverageBytes = AVERAGE_FRAME_BYTES_MIN - frameBytes;
+            heldFramesShortfallBytes.addAndGet(shortfallFromAverageBytes);
             if (mayBeCopiedByGrpc()) {
-                copyableFrameCount.incrementAndGet();
+                heldCopyableFrameCount.incrementAndGet();
             }
-            memoryUsage.charge(heapBytes, length);
+            memoryUsage.chargeAndEvictIfFull(heapBytes, frameBytes);
         }
 
         private boolean mayBeCopiedByGrpc() {
-            return length <= COPIED_FRAME_BYTES_MAX;
+            return frameBytes <= COPIED_FRAME_BYTES_MAX;
         }
 
         /// Called on any thread.
         void release() {
             if (mayBeCopiedByGrpc()) {
-                copyableFrameCount.decrementAndGet();
+                heldCopyableFrameCount.decrementAndGet();
             }
-            var large = mayBeCopiedByGrpc() && context.executor().inEventLoop() ? currentLargeFrameCharge : null;
-            if (large != null) {
-                large.heapBytes += heapBytes + length - BUFFER_OVERHEAD_BYTES;
-                large.ownBytesBelowAverageMin += ownBytesBelowAverageMin;
-                large.copiedBytes += length;
-                memoryUsage.charge(length - BUFFER_OVERHEAD_BYTES, -length);
+            var largeFrameCharge =
+                    mayBeCopiedByGrpc() && context.executor().inEventLoop() ? currentLargeFrameCharge : null;
+            if (largeFrameCharge != null) {
+                largeFrameCharge.heapBytes += heapBytes + frameBytes - BUFFER_OVERHEAD_BYTES;
+                largeFrameCharge.shortfallFromAverageBytes += shortfallFromAverageBytes;
+                largeFrameCharge.bytesCopiedByGrpc += frameBytes;
+                memoryUsage.chargeAndEvictIfFull(frameBytes - BUFFER_OVERHEAD_BYTES, -frameBytes);
             } else {
-                bytesBelowAverageMin.addAndGet(-ownBytesBelowAverageMin);
-                memoryUsage.charge(-heapBytes, -length);
+                heldFramesShortfallBytes.addAndGet(-shortfallFromAverageBytes);
+                memoryUsage.chargeAndEvictIfFull(-heapBytes, -frameBytes);
             }
             if (!memoryUsage.isClosed() && !grpcHoldsTooManyFrames() && isReadingPaused.compareAndSet(true, false)) {
                 context.executor().execute(() -> resumeReading(context));
@@ -323,23 +326,23 @@ final class InboundFrames extends ChannelDuplexHandler {
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         if (!mustYield()) { // the tasks run before the next read
-            beginTurn();
+            resetYieldCounters();
         }
         context.fireChannelReadComplete();
-        chargeQueues(context);
+        updateChargeForIoBuffers(context);
     }
 
     /// Charges the queues in both directions. Replies to control frames wait there if the peer does not read.
-    private void chargeQueues(ChannelHandlerContext context) {
-        var unsent = context.channel().unsafe().outboundBuffer();
-        if (unsent != null) { // null if the channel is closed
-            long heapBytes =
-                    (long) Math.max(unsent.size() + unflushedWrites, pendingTlsWritesPeak) * BUFFER_OVERHEAD_BYTES;
+    private void updateChargeForIoBuffers(ChannelHandlerContext context) {
+        var outboundBuffer = context.channel().unsafe().outboundBuffer();
+        if (outboundBuffer != null) { // null if the channel is closed
+            long heapBytes = (long) Math.max(outboundBuffer.size() + unflushedWrites, pendingTlsWritesPeak)
+                    * BUFFER_OVERHEAD_BYTES;
             pendingTlsWritesPeak = pendingTlsWrites;
-            long nativeBytes = unsent.totalPendingWriteBytes() + unreadBuffer.capacity();
-            memoryUsage.charge(heapBytes - queuedHeapBytes, nativeBytes - queuedNativeBytes);
-            queuedHeapBytes = heapBytes;
-            queuedNativeBytes = nativeBytes;
+            long nativeBytes = outboundBuffer.totalPendingWriteBytes() + unreadBuffer.capacity();
+            memoryUsage.chargeAndEvictIfFull(heapBytes - chargedQueueHeapBytes, nativeBytes - chargedQueueNativeBytes);
+            chargedQueueHeapBytes = heapBytes;
+            chargedQueueNativeBytes = nativeBytes;
         }
     }
 
@@ -349,7 +352,7 @@ final class InboundFrames extends ChannelDuplexHandler {
         unflushedWrites++;
         if (isEncrypted && !promise.isVoid()) {
             pendingTlsWritesPeak = Math.max(pendingTlsWritesPeak, ++pendingTlsWrites);
-            promise.addListener(onWritten);
+            promise.addListener(onTlsWriteCompleted);
         }
         context.write(message, promise);
     }
@@ -370,8 +373,8 @@ final class InboundFrames extends ChannelDuplexHandler {
 
     @Override
     public void handlerRemoved(ChannelHandlerContext context) {
-        if (nextProbe != null) {
-            nextProbe.cancel(false);
+        if (scheduledProbe != null) {
+            scheduledProbe.cancel(false);
         }
         releaseUnreadBuffer();
     }

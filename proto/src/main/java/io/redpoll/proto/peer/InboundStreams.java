@@ -11,10 +11,10 @@ final class InboundStreams {
     // RFC 9113, sections 4.1 and 6.
     private static final int FRAME_TYPE_OFFSET = 3;
     private static final int STREAM_ID_OFFSET = 5;
-    private static final int HEADERS = 1;
-    private static final int SETTINGS = 4;
-    private static final int PUSH_PROMISE = 5;
-    private static final int GOAWAY = 7;
+    private static final int HEADERS_FRAME_TYPE = 1;
+    private static final int SETTINGS_FRAME_TYPE = 4;
+    private static final int PUSH_PROMISE_FRAME_TYPE = 5;
+    private static final int GOAWAY_FRAME_TYPE = 7;
 
     /// gRPC keeps several copies of the text in a GOAWAY frame. Its own texts are a few words.
     private static final int GOAWAY_BYTES_MAX = 512;
@@ -52,31 +52,32 @@ final class InboundStreams {
     ///
     /// @return false if gRPC never sends it: its servers open no streams, and its clients send no trailers
     boolean tryAcceptFrame(ByteBuf frame) {
-        int at = frame.readerIndex();
-        int type = frame.getByte(at + FRAME_TYPE_OFFSET);
-        int id = frame.getInt(at + STREAM_ID_OFFSET) & Integer.MAX_VALUE;
-        if (type == GOAWAY && frame.getUnsignedMedium(at) > GOAWAY_BYTES_MAX) {
+        int frameStartIndex = frame.readerIndex();
+        int frameType = frame.getByte(frameStartIndex + FRAME_TYPE_OFFSET);
+        int streamId = frame.getInt(frameStartIndex + STREAM_ID_OFFSET) & Integer.MAX_VALUE;
+        if (frameType == GOAWAY_FRAME_TYPE && frame.getUnsignedMedium(frameStartIndex) > GOAWAY_BYTES_MAX) {
             return false;
         }
-        if (type == SETTINGS) {
+        if (frameType == SETTINGS_FRAME_TYPE) {
             return ++settingsFrameCount <= SETTINGS_FRAMES_MAX;
         }
         if (isOutgoingConnection) {
-            return type == HEADERS ? id % 2 == 1 : type != PUSH_PROMISE;
+            return frameType == HEADERS_FRAME_TYPE ? streamId % 2 == 1 : frameType != PUSH_PROMISE_FRAME_TYPE;
         }
-        if (type == HEADERS) {
-            if (id <= newestStreamId) {
+        if (frameType == HEADERS_FRAME_TYPE) {
+            if (streamId <= newestStreamId) {
                 return false;
             }
-            chargeNewStream(id);
+            chargeNewStream(streamId);
         }
         return true;
     }
 
-    private void chargeNewStream(int id) {
-        var holders = new AtomicInteger(2);
-        newestStreamId = id;
-        newestStreamEndTask = () -> memoryUsage.charge(holders.decrementAndGet() == 0 ? -PeerMemory.CALL_BYTES : 0, 0);
-        memoryUsage.charge(PeerMemory.CALL_BYTES, 0);
+    private void chargeNewStream(int streamId) {
+        var referenceCount = new AtomicInteger(2);
+        newestStreamId = streamId;
+        newestStreamEndTask = () -> memoryUsage.chargeAndEvictIfFull(
+                referenceCount.decrementAndGet() == 0 ? -PeerMemory.HEAP_BYTES_PER_CALL : 0, 0);
+        memoryUsage.chargeAndEvictIfFull(PeerMemory.HEAP_BYTES_PER_CALL, 0);
     }
 }

@@ -23,21 +23,24 @@ final class MessageParser {
     /// Closes the stream as soon as it is read.
     ///
     /// @throws IOException if the message is malformed or does not fit
-    static <M> M parse(Marshaller<M> type, InputStream encoded, Charges charges) throws IOException {
+    static <M> M parse(Marshaller<M> messageMarshaller, InputStream encoded, Charges heapCharges) throws IOException {
         int length = encoded.available();
-        charges.charge(length);
+        heapCharges.charge(length);
         var bytes = new byte[length];
         new DataInputStream(encoded).readFully(bytes);
         encoded.close();
-        var marshaller = (PrototypeMarshaller<M>) type;
-        var prototype = (Message) Objects.requireNonNull(marshaller.getMessagePrototype());
-        var size = new ParsedSize(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes));
+        var prototypeMarshaller = (PrototypeMarshaller<M>) messageMarshaller;
+        var prototype = (Message) Objects.requireNonNull(prototypeMarshaller.getMessagePrototype());
+        var parsedSize = new ParsedSize(prototype.getDescriptorForType(), CodedInputStream.newInstance(bytes));
         // A field that points into the encoded message keeps all of it. An unknown field can be in any part that the
         // receiver keeps, such as a cluster map. So the fields of such a message are copies.
-        boolean isCopied = size.hasUnknownBytesField();
-        charges.charge(size.objectBytes() + (isCopied ? size.bytesFieldsLength() : 0));
+        boolean copiesBytesFields = parsedSize.hasUnknownBytesField();
+        heapCharges.charge(
+                parsedSize.estimatedHeapBytes() + (copiesBytesFields ? parsedSize.totalLengthOfBytesFields() : 0));
         var in = UnsafeByteOperations.unsafeWrap(bytes).newCodedInput();
-        in.enableAliasing(!isCopied);
-        return marshaller.getMessageClass().cast(prototype.getParserForType().parseFrom(in));
+        in.enableAliasing(!copiesBytesFields);
+        return prototypeMarshaller
+                .getMessageClass()
+                .cast(prototype.getParserForType().parseFrom(in));
     }
 }

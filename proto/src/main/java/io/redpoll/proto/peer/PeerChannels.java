@@ -49,29 +49,29 @@ public final class PeerChannels {
     private static final int RECEIVE_BUFFER_BYTES = 64 << 10;
 
     private final boolean hasMemoryLimits;
-    private final Supplier<PeerLogin> login;
+    private final Supplier<PeerLogin> currentLogin;
     private final Supplier<@Nullable SslContext> tlsContext;
-    private final Function<String, HostLookups> lookups;
-    private final Consumer<ChannelPipeline> handlersBeforeTls;
+    private final Function<String, HostLookups> lookupsForHost;
+    private final Consumer<ChannelPipeline> preTlsHandlerInstaller;
 
     /// Both suppliers are called for each new connection.
     ///
     /// @param tlsContext returns null if connections do not use TLS
-    public PeerChannels(Supplier<PeerLogin> login, Supplier<@Nullable SslContext> tlsContext) {
-        this(login, tlsContext, _ -> HostLookups.FOR_KNOWN_HOSTS, _ -> {}, true);
+    public PeerChannels(Supplier<PeerLogin> currentLogin, Supplier<@Nullable SslContext> tlsContext) {
+        this(currentLogin, tlsContext, _ -> HostLookups.FOR_KNOWN_HOSTS, _ -> {}, true);
     }
 
     private PeerChannels(
-            Supplier<PeerLogin> login,
+            Supplier<PeerLogin> currentLogin,
             Supplier<@Nullable SslContext> tlsContext,
-            Function<String, HostLookups> lookups,
-            Consumer<ChannelPipeline> handlersBeforeTls,
+            Function<String, HostLookups> lookupsForHost,
+            Consumer<ChannelPipeline> preTlsHandlerInstaller,
             boolean hasMemoryLimits) {
         this.hasMemoryLimits = hasMemoryLimits;
-        this.login = login;
+        this.currentLogin = currentLogin;
         this.tlsContext = tlsContext;
-        this.lookups = lookups;
-        this.handlersBeforeTls = handlersBeforeTls;
+        this.lookupsForHost = lookupsForHost;
+        this.preTlsHandlerInstaller = preTlsHandlerInstaller;
     }
 
     /// For connections without a login and without TLS.
@@ -80,29 +80,33 @@ public final class PeerChannels {
     }
 
     /// Channels with the same TLS settings and another login.
-    public PeerChannels withLogin(PeerLogin other) {
-        return new PeerChannels(() -> other, tlsContext, lookups, handlersBeforeTls, hasMemoryLimits);
+    public PeerChannels withLogin(PeerLogin newLogin) {
+        return new PeerChannels(() -> newLogin, tlsContext, lookupsForHost, preTlsHandlerInstaller, hasMemoryLimits);
     }
 
     /// Channels that choose the lookups for their host each time that they resolve it. The default is for members.
     public PeerChannels withHostLookups(Function<String, HostLookups> lookupsByHost) {
-        return new PeerChannels(login, tlsContext, lookupsByHost, handlersBeforeTls, hasMemoryLimits);
+        return new PeerChannels(currentLogin, tlsContext, lookupsByHost, preTlsHandlerInstaller, hasMemoryLimits);
     }
 
     /// Channels whose encrypted connections get a new handler before those for TLS.
-    public PeerChannels withHandlerBeforeTls(Supplier<ChannelHandler> handlers) {
+    public PeerChannels withHandlerBeforeTls(Supplier<ChannelHandler> handlerFactory) {
         return new PeerChannels(
-                login, tlsContext, lookups, pipeline -> pipeline.addLast(handlers.get()), hasMemoryLimits);
+                currentLogin,
+                tlsContext,
+                lookupsForHost,
+                pipeline -> pipeline.addLast(handlerFactory.get()),
+                hasMemoryLimits);
     }
 
     /// Channels without memory limits, for a tool that receives the data of many nodes at once.
     public PeerChannels withoutMemoryLimits() {
-        return new PeerChannels(login, tlsContext, lookups, handlersBeforeTls, false);
+        return new PeerChannels(currentLogin, tlsContext, lookupsForHost, preTlsHandlerInstaller, false);
     }
 
     /// The login of new connections.
     public PeerLogin login() {
-        return login.get();
+        return currentLogin.get();
     }
 
     /// Whether new connections use TLS.
@@ -117,7 +121,7 @@ public final class PeerChannels {
 
     /// A builder for a channel to a port for clients. The caller must not change its channel type.
     public NettyChannelBuilder builderFor(String host, int port) {
-        var builder = builderForMasterData(host, port);
+        var builder = builderForBulkTransfer(host, port);
         return hasMemoryLimits && MemoryCeiling.COUNTS_SOCKET_BUFFERS
                 ? builder.withOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES)
                 : builder;
@@ -125,22 +129,22 @@ public final class PeerChannels {
 
     /// Like [#builderFor(String, int)], for a channel that receives a master's data. The kernel may enlarge its
     /// buffer.
-    public NettyChannelBuilder builderForMasterData(String host, int port) {
+    public NettyChannelBuilder builderForBulkTransfer(String host, int port) {
         return newBuilder(host, port, PeerServer.UPGRADE_REQUEST);
     }
 
     /// One of the event loops, for a channel whose owner must know it. Its tasks must not block.
-    public static EventLoop nextLoop() {
+    public static EventLoop nextEventLoop() {
         return PeerLoops.SHARED.next();
     }
 
-    /// Like [#builderForMasterData], for a channel that carries only the replication stream.
+    /// Like [#builderForBulkTransfer], for a channel that carries only the replication stream.
     public NettyChannelBuilder builderForReplication(String host, int port) {
         return newBuilder(host, port, PeerServer.REPLICATION_UPGRADE_REQUEST);
     }
 
     private NettyChannelBuilder newBuilder(String host, int port, String upgradeRequest) {
-        var builder = HostResolver.newChannelBuilder(host, port, lookups); // TLS begins before gRPC does
+        var builder = HostResolver.newChannelBuilder(host, port, lookupsForHost); // TLS begins before gRPC does
         if (hasMemoryLimits) {
             builder.intercept(new BoundedReplies(), new BoundedRequests())
                     .perRpcBufferLimit(RETRY_BUFFER_BYTES_MAX)
@@ -153,17 +157,17 @@ public final class PeerChannels {
 
     private Channel newSocket(String host, String upgradeRequest) {
         var socket = FileDescriptors.newOutgoingSocket();
-        var encryption = tlsContext.get();
-        if (encryption != null) {
-            handlersBeforeTls.accept(socket.pipeline());
+        var sslContext = tlsContext.get();
+        if (sslContext != null) {
+            preTlsHandlerInstaller.accept(socket.pipeline());
             socket.pipeline()
                     .addLast(
                             new KeyUpdateLimit(),
                             HandshakeLimit.forOutgoingConnection(),
                             new JdkSslHandler(
-                                    encryption.newEngine(socket.alloc(), host, JdkSslHandler.NO_RESUMPTION_PORT)));
+                                    sslContext.newEngine(socket.alloc(), host, JdkSslHandler.NO_RESUMPTION_PORT)));
         }
-        socket.pipeline().addLast(new UpgradeHandshake(login, upgradeRequest, encryption != null));
+        socket.pipeline().addLast(new UpgradeHandshake(currentLogin, upgradeRequest, sslContext != null));
         if (hasMemoryLimits) {
             socket.pipeline()
                     .addLast(new FramesAfterUpgrade(upgradeRequest.equals(PeerServer.REPLICATION_UPGRADE_REQUEST)));
@@ -192,14 +196,14 @@ public final class PeerChannels {
 
         @Override
         public void channelActive(ChannelHandlerContext context) {
-            var usage = OUTGOING_MEMORY.openUsage(true, context::close);
+            var usage = OUTGOING_MEMORY.registerConnection(true, context::close);
             context.channel().closeFuture().addListener(closed -> usage.close());
             context.pipeline()
                     .addAfter(context.name(), null, InboundFrames.forOutgoingConnection(usage, !isReplication));
             context.fireChannelActive();
-            var grpc = context.pipeline().get(Http2ConnectionHandler.class);
-            if (grpc != null) { // otherwise the connection is closed
-                ClosedStreams.install(grpc.connection(), usage);
+            var grpcHandler = context.pipeline().get(Http2ConnectionHandler.class);
+            if (grpcHandler != null) { // otherwise the connection is closed
+                ClosedStreams.install(grpcHandler.connection(), usage);
             }
         }
     }
@@ -226,7 +230,7 @@ public final class PeerChannels {
                             isDenied
                                     ? status.withDescription(
                                             Objects.requireNonNullElse(status.getDescription(), "denied") + ". "
-                                                    + login().adviceOnRefusal())
+                                                    + login().adviceForFailedLogin())
                                     : status,
                             trailers);
                 }

@@ -23,7 +23,7 @@ import java.util.function.Predicate;
 
 /// A connection that a peer has switched to gRPC, on the server's side. Safe for use by any thread.
 public final class PeerConnection {
-    static final Context.Key<PeerConnection> CURRENT = Context.key("peer");
+    static final Context.Key<PeerConnection> CONTEXT_KEY = Context.key("peer");
 
     /// How many bytes a peer that is not trusted may send over one connection. This limit bounds the memory that
     /// gRPC holds for it: messages, the buffers of their fragments, and replies to control frames. After half of
@@ -38,7 +38,7 @@ public final class PeerConnection {
     private final PeerMemory.Usage memoryUsage;
 
     /// The number of calls in progress, for each method that has any.
-    private final Map<MethodDescriptor<?, ?>, Integer> callCountsByMethod = new ConcurrentHashMap<>();
+    private final Map<MethodDescriptor<?, ?>, Integer> activeCallCountsByMethod = new ConcurrentHashMap<>();
 
     /// Called on the channel's event loop.
     ///
@@ -51,14 +51,14 @@ public final class PeerConnection {
         this.refusalLog = refusalLog;
         SocketEviction.trustOrLimitSendBuffer(channel, isTrusted);
         channel.pipeline().addLast(new BeforeGrpc());
-        memoryUsage = memory.openUsage(isTrusted, () -> refuse("the memory for peers is used up"));
+        memoryUsage = memory.registerConnection(isTrusted, () -> logRefusalAndClose("the memory for peers is used up"));
         channel.pipeline().addLast(new InboundFrames(memoryUsage));
         channel.closeFuture().addListener(closed -> memoryUsage.close());
     }
 
     /// The connection of the call that the current thread handles.
     public static PeerConnection current() {
-        return Objects.requireNonNull(CURRENT.get(), "this thread handles no call");
+        return Objects.requireNonNull(CONTEXT_KEY.get(), "this thread handles no call");
     }
 
     /// The IP address of the peer.
@@ -85,36 +85,38 @@ public final class PeerConnection {
     }
 
     /// Closes the connection, and logs why.
-    void refuse(String reason) {
+    void logRefusalAndClose(String reason) {
         refusalLog.recordRefusal(peerIp, reason);
         close();
     }
 
-    int callCount() {
-        return callCountsByMethod.values().stream().mapToInt(Integer::intValue).sum();
+    int activeCallCount() {
+        return activeCallCountsByMethod.values().stream()
+                .mapToInt(Integer::intValue)
+                .sum();
     }
 
     void onCallStarted(MethodDescriptor<?, ?> method) {
-        callCountsByMethod.merge(method, 1, Integer::sum);
+        activeCallCountsByMethod.merge(method, 1, Integer::sum);
     }
 
     void onCallEnded(MethodDescriptor<?, ?> method) {
-        callCountsByMethod.computeIfPresent(method, (_, count) -> count == 1 ? null : count - 1);
+        activeCallCountsByMethod.computeIfPresent(method, (_, count) -> count == 1 ? null : count - 1);
     }
 
     /// Closes the connection if it has a call in progress of such a method. A single call cannot be closed instead,
     /// because another thread may be sending on it.
     void closeIfAnyCallMatches(Predicate<MethodDescriptor<?, ?>> mustEnd) {
-        if (callCountsByMethod.keySet().stream().anyMatch(mustEnd)) {
+        if (activeCallCountsByMethod.keySet().stream().anyMatch(mustEnd)) {
             close();
         }
     }
 
     /// Closes the socket at once.
     void close() {
-        var beforeGrpc = channel.pipeline().context(BeforeGrpc.class);
-        if (beforeGrpc != null) { // null if the channel is closed
-            beforeGrpc.close();
+        var contextBeforeGrpc = channel.pipeline().context(BeforeGrpc.class);
+        if (contextBeforeGrpc != null) { // null if the channel is closed
+            contextBeforeGrpc.close();
         }
     }
 
@@ -157,12 +159,12 @@ public final class PeerConnection {
         @Override
         public void write(ChannelHandlerContext context, Object message, ChannelPromise promise) {
             if (!hasRepliedToUpgrade) {
-                var grpc = context.pipeline().get(Http2ConnectionHandler.class);
-                RequestCheck.install(PeerConnection.this, grpc);
-                CallCharges.trackStreamClosing(grpc.connection());
-                ClosedStreams.install(grpc.connection(), memoryUsage);
+                var grpcHandler = context.pipeline().get(Http2ConnectionHandler.class);
+                RequestCheck.install(PeerConnection.this, grpcHandler);
+                CallCharges.trackStreamClosing(grpcHandler.connection());
+                ClosedStreams.install(grpcHandler.connection(), memoryUsage);
                 // Netty would wait until the peer has acknowledged this limit.
-                grpc.connection().remote().maxActiveStreams(PeerServer.CALLS_PER_CONNECTION_MAX);
+                grpcHandler.connection().remote().maxActiveStreams(PeerServer.CALLS_PER_CONNECTION_MAX);
                 context.pipeline().addLast(new BehindGrpc(context));
                 hasRepliedToUpgrade = true;
                 context.writeAndFlush(Unpooled.copiedBuffer("+OK\r\n", StandardCharsets.US_ASCII));

@@ -11,7 +11,7 @@ import javax.net.ssl.SSLException;
 /// Explains why a call over [PeerChannels] has failed.
 public final class PeerErrors {
     /// The status of a call of a method that a process does not offer, or not yet.
-    public static final Status METHOD_NOT_OFFERED =
+    public static final Status METHOD_NOT_OFFERED_STATUS =
             Status.UNAVAILABLE.withDescription("it is starting, or does not offer this service");
 
     private PeerErrors() {}
@@ -45,9 +45,9 @@ public final class PeerErrors {
 
     /// The reason for a log line or an error reply. If the login was refused, it names the directive to change.
     public static String describe(Throwable failure) {
-        var root = causes(failure).toList().getLast();
-        var message = ErrorText.of(root);
-        if (root instanceof NotSslRecordException) {
+        var rootCause = causalChain(failure).toList().getLast();
+        var message = ErrorText.of(rootCause);
+        if (rootCause instanceof NotSslRecordException) {
             return "the port does not use TLS. Check the port, tls-replication and tls-cluster";
         }
         return isTlsFailure(failure)
@@ -59,7 +59,7 @@ public final class PeerErrors {
     /// changed something.
     public static boolean isAccessDenied(Throwable failure) {
         return Status.fromThrowable(failure).getCode() == Status.Code.PERMISSION_DENIED
-                || causes(failure).anyMatch(LoginException.class::isInstance);
+                || causalChain(failure).anyMatch(LoginException.class::isInstance);
     }
 
     /// Whether the peer has not answered in time. Unlike a peer that cannot be reached, it may only be slow.
@@ -67,31 +67,32 @@ public final class PeerErrors {
         return Status.fromThrowable(failure).getCode() == Status.Code.DEADLINE_EXCEEDED;
     }
 
-    /// Whether the call has failed with [#METHOD_NOT_OFFERED], as calls of new methods do at an older version.
+    /// Whether the call has failed with [#METHOD_NOT_OFFERED_STATUS], as calls of new methods do at an older
+    /// version.
     public static boolean isMethodNotOffered(Throwable failure) {
         var status = Status.fromThrowable(failure);
-        return status.getCode() == METHOD_NOT_OFFERED.getCode()
-                && Objects.equals(status.getDescription(), METHOD_NOT_OFFERED.getDescription());
+        return status.getCode() == METHOD_NOT_OFFERED_STATUS.getCode()
+                && Objects.equals(status.getDescription(), METHOD_NOT_OFFERED_STATUS.getDescription());
     }
 
     /// Whether the peer speaks Redis's protocol, but is not Redpoll.
-    public static boolean isNotRedpoll(Throwable failure) {
-        return causes(failure).anyMatch(OtherServerException.class::isInstance);
+    public static boolean isPeerNotRedpoll(Throwable failure) {
+        return causalChain(failure).anyMatch(OtherServerException.class::isInstance);
     }
 
     /// Whether the peer is running, but the two processes are not configured for each other.
     public static boolean isMisconfigured(Throwable failure) {
         return isAccessDenied(failure)
-                || isNotRedpoll(failure)
+                || isPeerNotRedpoll(failure)
                 || isTlsFailure(failure)
-                || causes(failure).anyMatch(TlsRequiredException.class::isInstance);
+                || causalChain(failure).anyMatch(TlsRequiredException.class::isInstance);
     }
 
     private static boolean isTlsFailure(Throwable failure) {
-        return causes(failure).anyMatch(SSLException.class::isInstance);
+        return causalChain(failure).anyMatch(SSLException.class::isInstance);
     }
 
-    private static Stream<Throwable> causes(Throwable failure) {
+    private static Stream<Throwable> causalChain(Throwable failure) {
         return Stream.iterate(failure, Objects::nonNull, Throwable::getCause);
     }
 }

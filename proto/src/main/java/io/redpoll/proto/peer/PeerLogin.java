@@ -4,8 +4,8 @@ package io.redpoll.proto.peer;
 ///
 /// @param user empty for the default user
 /// @param password empty to send no AUTH
-/// @param sourceDirectives the directives or options that set this login, for error messages
-public record PeerLogin(String user, String password, String sourceDirectives) {
+/// @param configDirectiveNames the directives or options that set this login, for error messages
+public record PeerLogin(String user, String password, String configDirectiveNames) {
     /// The built-in user whose password is `cluster-secret`. No ACL user can have this name, because it has a space.
     public static final String CLUSTER_USER = "cluster member";
 
@@ -15,18 +15,18 @@ public record PeerLogin(String user, String password, String sourceDirectives) {
     }
 
     /// This login if it has a password; otherwise the other one, if that has a password.
-    public PeerLogin withFallback(PeerLogin other) {
-        return password.isEmpty() && !other.password.isEmpty() ? other : this;
+    public PeerLogin withFallback(PeerLogin fallbackLogin) {
+        return password.isEmpty() && !fallbackLogin.password.isEmpty() ? fallbackLogin : this;
     }
 
     /// What an operator has to do if a peer refuses this login.
-    String adviceOnRefusal() {
-        return (password.isEmpty() ? "Set " : "Check ") + sourceDirectives;
+    String adviceForFailedLogin() {
+        return (password.isEmpty() ? "Set " : "Check ") + configDirectiveNames;
     }
 
     /// Omits the password.
     @Override
     public String toString() {
-        return "PeerLogin[" + sourceDirectives + "]";
+        return "PeerLogin[" + configDirectiveNames + "]";
     }
 }

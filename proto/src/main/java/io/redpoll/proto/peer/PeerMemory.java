@@ -19,21 +19,22 @@ import org.jspecify.annotations.Nullable;
 /// go.
 final class PeerMemory {
     /// The heap of a connection without calls.
-    static final int CONNECTION_BYTES = 10 << 10;
+    static final int HEAP_BYTES_PER_CONNECTION = 10 << 10;
 
     /// The heap of a call with a small message.
-    static final int CALL_BYTES = 4 << 10;
+    static final int HEAP_BYTES_PER_CALL = 4 << 10;
 
     /// The heap of the peer's table for header compression, if it is full.
-    static final int HEADER_TABLE_BYTES = 14 << 10;
+    static final int HPACK_TABLE_BYTES_MAX = 14 << 10;
 
-    private static final int USUAL_CONNECTION_BYTES_MAX = CONNECTION_BYTES + HEADER_TABLE_BYTES + 8 * CALL_BYTES;
+    private static final int USUAL_CONNECTION_BYTES_MAX =
+            HEAP_BYTES_PER_CONNECTION + HPACK_TABLE_BYTES_MAX + 8 * HEAP_BYTES_PER_CALL;
 
     /// Netty's queues and tables never shrink. So one in this many bytes of a connection's peak stays charged.
-    private static final int RETAINED_PEAK_DIVISOR = 16;
+    private static final int PEAK_BYTES_PER_RETAINED_BYTE = 16;
 
     /// The native memory that needs no room under the ceiling.
-    private static final int CEILING_EXEMPT_BYTES_MAX = 4 << 20;
+    private static final int ALWAYS_ALLOWED_NATIVE_BYTES = 4 << 20;
 
     private final HeapAccount connectionsAccount;
     private final HeapAccount messagesAccount;
@@ -41,10 +42,10 @@ final class PeerMemory {
     /// The closed connections that running calls keep in the heap.
     private final HeapAccount closedConnectionsAccount = HeapBudget.PEERS.openAccount();
 
-    private final AtomicLong nativeBytes = new AtomicLong();
+    private final AtomicLong totalNativeBytes = new AtomicLong();
 
     /// The native memory of evicted connections that their event loops have not closed yet.
-    private final AtomicLong closingNativeBytes = new AtomicLong();
+    private final AtomicLong closingConnectionsNativeBytes = new AtomicLong();
 
     /// Oldest first.
     @GuardedBy("this")
@@ -66,7 +67,7 @@ final class PeerMemory {
     }
 
     /// @param disconnect closes the connection to make room; called on any thread
-    synchronized Usage openUsage(boolean isTrusted, Runnable disconnect) {
+    synchronized Usage registerConnection(boolean isTrusted, Runnable disconnect) {
         var usage = new Usage(isTrusted, disconnect);
         connectionUsages.add(usage);
         return usage;
@@ -78,7 +79,7 @@ final class PeerMemory {
             if (victim == null) {
                 return;
             }
-            victim.disconnect.run();
+            victim.disconnectTask.run();
         }
     }
 
@@ -87,8 +88,8 @@ final class PeerMemory {
     }
 
     private boolean isNativeMemoryFull() {
-        long bytes = nativeBytes.get();
-        return bytes > CEILING_EXEMPT_BYTES_MAX && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
+        long bytes = totalNativeBytes.get();
+        return bytes > ALWAYS_ALLOWED_NATIVE_BYTES && (bytes > 2 * bytesMax() || !MemoryCeiling.PROCESS.hasRoom(0));
     }
 
     private synchronized @Nullable Usage takeConnectionToEvict() {
@@ -107,8 +108,10 @@ final class PeerMemory {
         return victim;
     }
 
-    private synchronized @Nullable Usage findLargestUsage(ToLongFunction<Usage> bytes) {
-        return connectionUsages.stream().max(Comparator.comparingLong(bytes)).orElse(null);
+    private synchronized @Nullable Usage findLargestUsage(ToLongFunction<Usage> bytesOfUsage) {
+        return connectionUsages.stream()
+                .max(Comparator.comparingLong(bytesOfUsage))
+                .orElse(null);
     }
 
     private synchronized void remove(Usage usage) {
@@ -118,8 +121,8 @@ final class PeerMemory {
     /// The memory of one connection.
     final class Usage {
         private final boolean isTrusted;
-        private final Runnable disconnect;
-        private final AtomicLong messageBytes = new AtomicLong();
+        private final Runnable disconnectTask;
+        private final AtomicLong chargedMessageBytes = new AtomicLong();
         private volatile boolean isClosed;
 
         @GuardedBy("this")
@@ -130,15 +133,15 @@ final class PeerMemory {
 
         /// The part of [#ownHeapBytes] that stays charged for the peak.
         @GuardedBy("this")
-        private long retainedPeakBytes;
+        private long bytesRetainedAfterPeak;
 
         @GuardedBy("this")
-        private int runningCalls;
+        private int runningCallCount;
 
         @GuardedBy("this")
-        private long heapBytesAfterClose;
+        private long heapBytesHeldAfterClose;
 
-        /// This connection's part of [#closingNativeBytes].
+        /// This connection's part of [#closingConnectionsNativeBytes].
         @GuardedBy("this")
         private long ownClosingNativeBytes;
 
@@ -146,13 +149,13 @@ final class PeerMemory {
         @GuardedBy("this")
         private long largestFrameCopyBytes;
 
-        private Usage(boolean isTrusted, Runnable disconnect) {
+        private Usage(boolean isTrusted, Runnable disconnectTask) {
             this.isTrusted = isTrusted;
-            this.disconnect = disconnect;
+            this.disconnectTask = disconnectTask;
         }
 
         /// Charges memory that ends with the connection, or releases it if negative. May close any connection.
-        void charge(long moreHeapBytes, long moreNativeBytes) {
+        void chargeAndEvictIfFull(long moreHeapBytes, long moreNativeBytes) {
             addCharges(moreHeapBytes, moreNativeBytes);
             if (moreHeapBytes > 0 || moreNativeBytes > 0) {
                 evictConnectionsIfFull();
@@ -161,18 +164,19 @@ final class PeerMemory {
 
         private synchronized void addCharges(long moreHeapBytes, long moreNativeBytes) {
             if (!isClosed) {
-                long excessBytes = ownHeapBytes + moreHeapBytes - retainedPeakBytes - USUAL_CONNECTION_BYTES_MAX;
-                long moreKeptBytes = Math.max(0, excessBytes / RETAINED_PEAK_DIVISOR - retainedPeakBytes);
-                retainedPeakBytes += moreKeptBytes;
-                ownHeapBytes += moreHeapBytes + moreKeptBytes;
+                long excessBytes = ownHeapBytes + moreHeapBytes - bytesRetainedAfterPeak - USUAL_CONNECTION_BYTES_MAX;
+                long moreRetainedBytes =
+                        Math.max(0, excessBytes / PEAK_BYTES_PER_RETAINED_BYTE - bytesRetainedAfterPeak);
+                bytesRetainedAfterPeak += moreRetainedBytes;
+                ownHeapBytes += moreHeapBytes + moreRetainedBytes;
                 ownNativeBytes += moreNativeBytes;
-                connectionsAccount.forceCharge(moreHeapBytes + moreKeptBytes);
-                nativeBytes.addAndGet(moreNativeBytes);
+                connectionsAccount.forceCharge(moreHeapBytes + moreRetainedBytes);
+                totalNativeBytes.addAndGet(moreNativeBytes);
             }
         }
 
         private synchronized long heapBytes() {
-            return ownHeapBytes + runningCalls * largestFrameCopyBytes;
+            return ownHeapBytes + runningCallCount * largestFrameCopyBytes;
         }
 
         private synchronized long nativeBytes() {
@@ -183,19 +187,21 @@ final class PeerMemory {
         /// connection.
         boolean tryChargeMessage(long bytes) {
             boolean fits = messagesAccount.tryCharge(bytes);
-            messageBytes.addAndGet(fits ? bytes : 0);
+            chargedMessageBytes.addAndGet(fits ? bytes : 0);
             return fits;
         }
 
         void releaseMessage(long bytes) {
             messagesAccount.release(bytes);
-            messageBytes.addAndGet(-bytes);
+            chargedMessageBytes.addAndGet(-bytes);
         }
 
         /// If messages take much memory, closes the connection that holds most of it, so that a retry finds room.
-        void makeRoomForMessages() {
-            var victim = findLargestUsage(usage -> usage.messageBytes.get());
-            if (victim != null && victim.messageBytes.get() > 0 && messagesAccount.usedBytes() > bytesMax() / 8) {
+        void evictLargestMessageHolder() {
+            var victim = findLargestUsage(usage -> usage.chargedMessageBytes.get());
+            if (victim != null
+                    && victim.chargedMessageBytes.get() > 0
+                    && messagesAccount.usedBytes() > bytesMax() / 8) {
                 victim.evict();
             }
         }
@@ -207,7 +213,7 @@ final class PeerMemory {
                 if (bytes <= largestFrameCopyBytes) {
                     return;
                 }
-                chargeFrameCopies(runningCalls * (bytes - largestFrameCopyBytes));
+                chargeFrameCopies(runningCallCount * (bytes - largestFrameCopyBytes));
                 largestFrameCopyBytes = bytes;
             }
             evictConnectionsIfFull();
@@ -220,8 +226,8 @@ final class PeerMemory {
         /// Keeps the connection charged until [#endCall()], even if it is closed meanwhile. May close any connection.
         void beginCall() {
             synchronized (this) {
-                if (runningCalls++ == 0) {
-                    closedConnectionsAccount.forceCharge(heapBytesAfterClose);
+                if (runningCallCount++ == 0) {
+                    closedConnectionsAccount.forceCharge(heapBytesHeldAfterClose);
                 }
                 chargeFrameCopies(largestFrameCopyBytes);
             }
@@ -230,24 +236,24 @@ final class PeerMemory {
 
         synchronized void endCall() {
             chargeFrameCopies(-largestFrameCopyBytes);
-            if (--runningCalls == 0) {
-                closedConnectionsAccount.release(heapBytesAfterClose);
+            if (--runningCallCount == 0) {
+                closedConnectionsAccount.release(heapBytesHeldAfterClose);
             }
         }
 
         /// Whether new replies must wait, because the room that was made for them is not free yet.
-        boolean mustWaitForRoom() {
-            return !isClosed && closingNativeBytes.get() > CEILING_EXEMPT_BYTES_MAX;
+        boolean mustAwaitClosingConnections() {
+            return !isClosed && closingConnectionsNativeBytes.get() > ALWAYS_ALLOWED_NATIVE_BYTES;
         }
 
         /// Whether so much is not free yet that even a reply that is ready must be dropped.
         boolean mustDropReplies() {
-            return closingNativeBytes.get() > CEILING_EXEMPT_BYTES_MAX + bytesMax();
+            return closingConnectionsNativeBytes.get() > ALWAYS_ALLOWED_NATIVE_BYTES + bytesMax();
         }
 
         void evict() {
             beginClosing();
-            disconnect.run();
+            disconnectTask.run();
         }
 
         boolean isClosed() {
@@ -258,7 +264,7 @@ final class PeerMemory {
         void close() {
             beginClosing();
             synchronized (this) {
-                closingNativeBytes.addAndGet(-ownClosingNativeBytes);
+                closingConnectionsNativeBytes.addAndGet(-ownClosingNativeBytes);
                 ownClosingNativeBytes = 0;
             }
         }
@@ -267,12 +273,12 @@ final class PeerMemory {
             synchronized (this) {
                 if (!isClosed) {
                     ownClosingNativeBytes = ownNativeBytes;
-                    closingNativeBytes.addAndGet(ownClosingNativeBytes);
-                    heapBytesAfterClose =
-                            Math.min(ownHeapBytes, CONNECTION_BYTES + HEADER_TABLE_BYTES + retainedPeakBytes);
-                    closedConnectionsAccount.forceCharge(runningCalls > 0 ? heapBytesAfterClose : 0);
-                    connectionsAccount.release(runningCalls * largestFrameCopyBytes);
-                    closedConnectionsAccount.forceCharge(runningCalls * largestFrameCopyBytes);
+                    closingConnectionsNativeBytes.addAndGet(ownClosingNativeBytes);
+                    heapBytesHeldAfterClose = Math.min(
+                            ownHeapBytes, HEAP_BYTES_PER_CONNECTION + HPACK_TABLE_BYTES_MAX + bytesRetainedAfterPeak);
+                    closedConnectionsAccount.forceCharge(runningCallCount > 0 ? heapBytesHeldAfterClose : 0);
+                    connectionsAccount.release(runningCallCount * largestFrameCopyBytes);
+                    closedConnectionsAccount.forceCharge(runningCallCount * largestFrameCopyBytes);
                 }
                 addCharges(-ownHeapBytes, -ownNativeBytes);
                 isClosed = true;

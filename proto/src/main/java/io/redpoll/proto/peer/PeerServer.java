@@ -56,7 +56,7 @@ public final class PeerServer implements AutoCloseable {
     static final int CALLS_PER_CONNECTION_MAX = 128;
 
     /// The limit for the other users. Each call can make the server hold a copy of the cluster map.
-    private static final int UNTRUSTED_CALLS_MAX = 8;
+    private static final int UNTRUSTED_CONCURRENT_CALLS_MAX = 8;
 
     private static final int HEADER_BYTES_MAX = 2 << 10;
 
@@ -83,10 +83,10 @@ public final class PeerServer implements AutoCloseable {
             @Nullable SocketAddress remote, @Nullable SocketAddress local) {}
 
     /// Created at the start: if that failed later for lack of file descriptors, the JVM would never try again.
-    private final PeerLoops loops = PeerLoops.SHARED;
+    private final PeerLoops eventLoops = PeerLoops.SHARED;
 
     private final int messageBytesMax;
-    private final PeerMemory memory;
+    private final PeerMemory peerMemory;
     private final List<PeerServices> offeredServices = new CopyOnWriteArrayList<>();
     private final Map<Endpoints, PeerConnection> connections = new ConcurrentHashMap<>();
     private final AtomicInteger trustedConnectionCount = new AtomicInteger();
@@ -95,7 +95,7 @@ public final class PeerServer implements AutoCloseable {
     private final SocketlessListener listener = new SocketlessListener();
 
     @GuardedBy("this")
-    private @Nullable Server server;
+    private @Nullable Server grpcServer;
 
     @GuardedBy("this")
     private boolean isClosed;
@@ -107,25 +107,25 @@ public final class PeerServer implements AutoCloseable {
         this(messageBytesMax, new PeerMemory(HeapBudget.PEERS.bytesMax()));
     }
 
-    PeerServer(int messageBytesMax, PeerMemory memory) {
+    PeerServer(int messageBytesMax, PeerMemory peerMemory) {
         this.messageBytesMax = messageBytesMax;
-        this.memory = memory;
+        this.peerMemory = peerMemory;
     }
 
     /// Begins to offer services. A call of a method that is not offered fails with `UNAVAILABLE`.
     public PeerServices offerServices(BindableService... services) {
-        var added = new PeerServices(List.of(services), this::withdrawServices);
-        offeredServices.addFirst(added);
-        return added;
+        var offered = new PeerServices(List.of(services), this::withdrawServices);
+        offeredServices.addFirst(offered);
+        return offered;
     }
 
     private void withdrawServices(PeerServices services) {
         if (offeredServices.remove(services)) {
             for (var connection : connections.values()) {
                 connection.closeIfAnyCallMatches(method -> {
-                    var declared = services.findMethod(method.getFullMethodName());
-                    return declared != null
-                            && declared.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY;
+                    var methodDefinition = services.findMethod(method.getFullMethodName());
+                    return methodDefinition != null
+                            && methodDefinition.getMethodDescriptor().getType() != MethodDescriptor.MethodType.UNARY;
                 });
             }
         }
@@ -133,9 +133,9 @@ public final class PeerServer implements AutoCloseable {
 
     /// Whether the limit for connections allows another one of this user. Trusted users reach theirs only if
     /// they connect faster than displaced connections are closed.
-    public boolean hasRoomFor(PeerUser user) {
+    public boolean isBelowConnectionLimitFor(PeerUser user) {
         return isTrusted(user)
-                ? trustedConnectionCount.get() < memory.bytesMax() / PeerMemory.CONNECTION_BYTES
+                ? trustedConnectionCount.get() < peerMemory.bytesMax() / PeerMemory.HEAP_BYTES_PER_CONNECTION
                 : untrustedConnectionCount.get() < UNTRUSTED_CONNECTIONS_MAX;
     }
 
@@ -147,21 +147,21 @@ public final class PeerServer implements AutoCloseable {
     ///
     /// @param channel a channel without a handler for RESP, and with the handler for TLS if it is encrypted
     /// @param keepsEventLoop whether it stays on its event loop, instead of moving to one that runs no commands
-    public void accept(Channel channel, PeerUser user, boolean keepsEventLoop) {
-        if (!hasRoomFor(user)) { // others were faster while this peer read its earlier replies
+    public void acceptUpgradedConnection(Channel channel, PeerUser user, boolean keepsEventLoop) {
+        if (!isBelowConnectionLimitFor(user)) { // others were faster while this peer read its earlier replies
             channel.close();
             return;
         }
         var endpoints = new Endpoints(channel.remoteAddress(), channel.localAddress());
-        var connection = new PeerConnection(channel, user, isTrusted(user), memory, refusalLog);
-        var count = connection.isTrusted() ? trustedConnectionCount : untrustedConnectionCount;
-        count.incrementAndGet();
+        var connection = new PeerConnection(channel, user, isTrusted(user), peerMemory, refusalLog);
+        var connectionCount = connection.isTrusted() ? trustedConnectionCount : untrustedConnectionCount;
+        connectionCount.incrementAndGet();
         connections.put(endpoints, connection);
         channel.closeFuture().addListener(closed -> {
             connections.remove(endpoints, connection);
-            count.decrementAndGet();
+            connectionCount.decrementAndGet();
         });
-        connection.memoryUsage().charge(PeerMemory.CONNECTION_BYTES, 0);
+        connection.memoryUsage().chargeAndEvictIfFull(PeerMemory.HEAP_BYTES_PER_CONNECTION, 0);
         if (!channel.isOpen()) {
             return;
         }
@@ -169,7 +169,7 @@ public final class PeerServer implements AutoCloseable {
             serveWithoutBlocking(channel);
             return;
         }
-        EventLoop loop = loops.next();
+        EventLoop loop = eventLoops.next();
         channel.deregister()
                 .addListener(left -> loop.register(channel).addListener(moved -> serveWithoutBlocking(channel)));
     }
@@ -188,24 +188,25 @@ public final class PeerServer implements AutoCloseable {
             channel.close();
             return;
         }
-        if (server == null) {
-            server = startGrpcServer();
+        if (grpcServer == null) {
+            grpcServer = startGrpcServer();
             isServing = true;
         }
         listener.accept(channel);
     }
 
     private Server startGrpcServer() {
-        var calls = new CallCharges(memory);
+        var callCharges = new CallCharges(peerMemory);
         try {
-            return NettyServerBuilder.forAddress(SocketlessListener.ADDRESS, InsecureServerCredentials.create())
+            return NettyServerBuilder.forAddress(
+                            SocketlessListener.PLACEHOLDER_ADDRESS, InsecureServerCredentials.create())
                     .channelFactory(() -> listener)
-                    .bossEventLoopGroup(loops)
-                    .workerEventLoopGroup(loops)
+                    .bossEventLoopGroup(eventLoops)
+                    .workerEventLoopGroup(eventLoops)
                     // Netty sets options after the first write, which may have closed the file descriptor.
                     .withChildOption(ChannelOption.SO_KEEPALIVE, null)
-                    .executor(calls)
-                    .addStreamTracerFactory(calls)
+                    .executor(callCharges)
+                    .addStreamTracerFactory(callCharges)
                     .callExecutor(PeerServer::executorOf)
                     .fallbackHandlerRegistry(new Methods())
                     .intercept(new RightsCheck())
@@ -244,10 +245,10 @@ public final class PeerServer implements AutoCloseable {
     }
 
     private static @Nullable String permissionError(PeerConnection connection, MethodDescriptor<?, ?> method) {
-        var right = Right.requiredFor(method);
-        return right == null
+        var requiredRight = Right.requiredFor(method);
+        return requiredRight == null
                 ? "NOPERM No user may call this method"
-                : connection.user().permissionError(right);
+                : connection.user().permissionError(requiredRight);
     }
 
     /// Closes all connections, and waits up to 2 s for their calls to end.
@@ -256,9 +257,9 @@ public final class PeerServer implements AutoCloseable {
         isClosed = true;
         isServing = false;
         connections.values().forEach(PeerConnection::close);
-        if (server != null) {
+        if (grpcServer != null) {
             try {
-                server.shutdownNow().awaitTermination(2, TimeUnit.SECONDS);
+                grpcServer.shutdownNow().awaitTermination(2, TimeUnit.SECONDS);
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
@@ -278,19 +279,19 @@ public final class PeerServer implements AutoCloseable {
             // The call is counted before the check, so that a change of users at the same time cannot miss it.
             var method = call.getMethodDescriptor();
             connection.onCallStarted(method);
-            var refusal = permissionError(connection, method);
-            if (refusal != null) {
+            var permissionErrorText = permissionError(connection, method);
+            if (permissionErrorText != null) {
                 connection.onCallEnded(method);
-                refusalLog.recordRefusal(connection.peerIp(), refusal);
-                return refuseCall(call, Status.PERMISSION_DENIED.withDescription(refusal));
+                refusalLog.recordRefusal(connection.peerIp(), permissionErrorText);
+                return refuseCall(call, Status.PERMISSION_DENIED.withDescription(permissionErrorText));
             }
-            if (!connection.isTrusted() && connection.callCount() > UNTRUSTED_CALLS_MAX) {
+            if (!connection.isTrusted() && connection.activeCallCount() > UNTRUSTED_CONCURRENT_CALLS_MAX) {
                 connection.onCallEnded(method);
                 return refuseCall(call, Status.RESOURCE_EXHAUSTED.withDescription("too many calls at the same time"));
             }
             Context.current().addListener(over -> connection.onCallEnded(method), Runnable::run);
             return Contexts.interceptCall(
-                    Context.current().withValue(PeerConnection.CURRENT, connection), call, headers, next);
+                    Context.current().withValue(PeerConnection.CONTEXT_KEY, connection), call, headers, next);
         }
     }
 
@@ -310,26 +311,26 @@ public final class PeerServer implements AutoCloseable {
                     return wrapInBoundedCall(method);
                 }
             }
-            var missing = MethodDescriptor.newBuilder(this, this)
+            var unknownMethod = MethodDescriptor.newBuilder(this, this)
                     .setType(MethodDescriptor.MethodType.UNKNOWN)
                     .setFullMethodName(name)
                     .build();
 
             return ServerMethodDefinition.create(
-                    missing, (call, headers) -> refuseCall(call, PeerErrors.METHOD_NOT_OFFERED));
+                    unknownMethod, (call, headers) -> refuseCall(call, PeerErrors.METHOD_NOT_OFFERED_STATUS));
         }
 
         private <Q, R> ServerMethodDefinition<InputStream, R> wrapInBoundedCall(
                 ServerMethodDefinition<Q, R> definition) {
             var method = definition.getMethodDescriptor();
             // If gRPC expects a single request, it keeps that from our checks until the peer ends its side of the call.
-            var type = method.getType().serverSendsOneMessage()
+            var streamingType = method.getType().serverSendsOneMessage()
                     ? MethodDescriptor.MethodType.CLIENT_STREAMING
                     : MethodDescriptor.MethodType.BIDI_STREAMING;
-            var unparsed = method.toBuilder(this, method.getResponseMarshaller())
-                    .setType(type)
+            var rawRequestMethod = method.toBuilder(this, method.getResponseMarshaller())
+                    .setType(streamingType)
                     .build();
-            return ServerMethodDefinition.create(unparsed, (call, headers) -> {
+            return ServerMethodDefinition.create(rawRequestMethod, (call, headers) -> {
                 if (NON_BLOCKING_METHODS.contains(method.getFullMethodName())) {
                     call.setOnReadyThreshold(UNSENT_REPLY_BYTES_MAX);
                 }

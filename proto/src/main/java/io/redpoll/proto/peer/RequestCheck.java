@@ -22,43 +22,43 @@ final class RequestCheck extends Http2FrameListenerDecorator {
     static final int HEADERS_MAX = 16;
 
     /// The heap of a header in the table for compression.
-    private static final int TABLE_BYTES_PER_HEADER = 128;
+    private static final int HPACK_BYTES_PER_HEADER = 128;
 
     private final PeerConnection connection;
-    private int headerTableBytes;
+    private int chargedHpackTableBytes;
 
-    private RequestCheck(PeerConnection connection, Http2ConnectionHandler grpc) {
-        super(grpc.decoder().frameListener());
+    private RequestCheck(PeerConnection connection, Http2ConnectionHandler grpcHandler) {
+        super(grpcHandler.decoder().frameListener());
         this.connection = connection;
     }
 
     /// Call it before gRPC's handler gets a frame.
-    static void install(PeerConnection connection, Http2ConnectionHandler grpc) {
-        grpc.decoder().frameListener(new RequestCheck(connection, grpc));
+    static void install(PeerConnection connection, Http2ConnectionHandler grpcHandler) {
+        grpcHandler.decoder().frameListener(new RequestCheck(connection, grpcHandler));
     }
 
     /// Netty's decoder calls only this variant, also for frames without a priority.
     @Override
     public void onHeadersRead(
             ChannelHandlerContext context,
-            int id,
+            int streamId,
             Http2Headers headers,
-            int dependency,
+            int streamDependency,
             short weight,
             boolean isExclusive,
             int padding,
-            boolean isLast)
+            boolean isEndOfStream)
             throws Http2Exception {
         if (!isGrpcRequest(headers)) {
             var reason = "its request is not gRPC";
-            connection.refuse(reason);
+            connection.logRefusalAndClose(reason);
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, reason);
         }
-        super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
-        int moreBytes =
-                Math.min(headers.size() * TABLE_BYTES_PER_HEADER, PeerMemory.HEADER_TABLE_BYTES - headerTableBytes);
-        headerTableBytes += moreBytes;
-        connection.memoryUsage().charge(moreBytes, 0);
+        super.onHeadersRead(context, streamId, headers, streamDependency, weight, isExclusive, padding, isEndOfStream);
+        int moreBytes = Math.min(
+                headers.size() * HPACK_BYTES_PER_HEADER, PeerMemory.HPACK_TABLE_BYTES_MAX - chargedHpackTableBytes);
+        chargedHpackTableBytes += moreBytes;
+        connection.memoryUsage().chargeAndEvictIfFull(moreBytes, 0);
     }
 
     private static boolean isGrpcRequest(Http2Headers headers) {

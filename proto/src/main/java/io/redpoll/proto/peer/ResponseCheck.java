@@ -28,40 +28,42 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     /// Set on the streams whose response has begun with valid headers.
     private final Http2Connection.PropertyKey hasValidHeadersKey;
 
-    private ResponseCheck(ChannelHandlerContext contextBeforeGrpc, Http2ConnectionHandler grpc) {
-        super(grpc.decoder().frameListener());
+    private ResponseCheck(ChannelHandlerContext contextBeforeGrpc, Http2ConnectionHandler grpcHandler) {
+        super(grpcHandler.decoder().frameListener());
         this.contextBeforeGrpc = contextBeforeGrpc;
-        this.connection = grpc.connection();
+        this.connection = grpcHandler.connection();
         this.hasValidHeadersKey = connection.newKey();
     }
 
     /// Call it when gRPC has added its handler, and before that handler gets a frame.
     ///
-    /// @param beforeGrpc closes the connection without gRPC's graceful shutdown
-    static void install(ChannelHandlerContext beforeGrpc) {
-        var grpc = beforeGrpc.pipeline().get(Http2ConnectionHandler.class);
-        if (grpc == null) {
-            beforeGrpc.close();
+    /// @param contextBeforeGrpc closes the connection without gRPC's graceful shutdown
+    static void install(ChannelHandlerContext contextBeforeGrpc) {
+        var grpcHandler = contextBeforeGrpc.pipeline().get(Http2ConnectionHandler.class);
+        if (grpcHandler == null) {
+            contextBeforeGrpc.close();
         } else {
-            var check = new ResponseCheck(beforeGrpc, grpc);
-            grpc.decoder().frameListener(check);
-            grpc.connection().addListener(new Http2ConnectionAdapter() {
+            var check = new ResponseCheck(contextBeforeGrpc, grpcHandler);
+            grpcHandler.decoder().frameListener(check);
+            grpcHandler.connection().addListener(new Http2ConnectionAdapter() {
                 @Override
                 public void onStreamClosed(Http2Stream stream) {
-                    check.closeIfDrained();
+                    check.closeIfDrainedAfterGoAway();
                 }
 
                 /// The task runs after the attempt to write the frame.
                 @Override
-                public void onGoAwaySent(int lastId, long error, ByteBuf text) {
-                    boolean hasFailed = error != Http2Error.NO_ERROR.code();
-                    beforeGrpc.executor().execute(hasFailed ? beforeGrpc::close : check::closeIfDrained);
+                public void onGoAwaySent(int lastStreamId, long errorCode, ByteBuf debugData) {
+                    boolean hasFailed = errorCode != Http2Error.NO_ERROR.code();
+                    contextBeforeGrpc
+                            .executor()
+                            .execute(hasFailed ? contextBeforeGrpc::close : check::closeIfDrainedAfterGoAway);
                 }
 
                 /// gRPC's listener has run before, and has started the calls that were queued.
                 @Override
-                public void onGoAwayReceived(int lastId, long error, ByteBuf text) {
-                    check.closeIfDrained();
+                public void onGoAwayReceived(int lastStreamId, long errorCode, ByteBuf debugData) {
+                    check.closeIfDrainedAfterGoAway();
                 }
             });
         }
@@ -71,20 +73,20 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     @Override
     public void onHeadersRead(
             ChannelHandlerContext context,
-            int id,
+            int streamId,
             Http2Headers headers,
-            int dependency,
+            int streamDependency,
             short weight,
             boolean isExclusive,
             int padding,
-            boolean isLast)
+            boolean isEndOfStream)
             throws Http2Exception {
-        requireGrpc(headers.size() <= RequestCheck.HEADERS_MAX);
-        if (!isLast) {
-            requireGrpc(hasSingleHeader(headers, STATUS_HEADER, "200") && hasGrpcContentType(headers));
-            requireGrpc(connection.stream(id).setProperty(hasValidHeadersKey, true) == null);
+        closeAndThrowUnlessGrpc(headers.size() <= RequestCheck.HEADERS_MAX);
+        if (!isEndOfStream) {
+            closeAndThrowUnlessGrpc(hasSingleHeader(headers, STATUS_HEADER, "200") && hasGrpcContentType(headers));
+            closeAndThrowUnlessGrpc(connection.stream(streamId).setProperty(hasValidHeadersKey, true) == null);
         }
-        super.onHeadersRead(context, id, headers, dependency, weight, isExclusive, padding, isLast);
+        super.onHeadersRead(context, streamId, headers, streamDependency, weight, isExclusive, padding, isEndOfStream);
     }
 
     static boolean hasGrpcContentType(Http2Headers headers) {
@@ -99,13 +101,13 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
 
     /// A response ends with trailers. Otherwise gRPC would fail the call, but leave its stream open.
     @Override
-    public int onDataRead(ChannelHandlerContext context, int id, ByteBuf data, int padding, boolean isLast)
+    public int onDataRead(ChannelHandlerContext context, int streamId, ByteBuf data, int padding, boolean isEndOfStream)
             throws Http2Exception {
-        requireGrpc(!isLast && connection.stream(id).getProperty(hasValidHeadersKey) != null);
-        return super.onDataRead(context, id, data, padding, isLast);
+        closeAndThrowUnlessGrpc(!isEndOfStream && connection.stream(streamId).getProperty(hasValidHeadersKey) != null);
+        return super.onDataRead(context, streamId, data, padding, isEndOfStream);
     }
 
-    private void closeIfDrained() {
+    private void closeIfDrainedAfterGoAway() {
         if (connection.goAwayReceived() || connection.goAwaySent()) {
             // In a task, because Netty may be visiting the streams itself.
             contextBeforeGrpc.executor().execute(() -> {
@@ -126,7 +128,7 @@ final class ResponseCheck extends Http2FrameListenerDecorator {
     }
 
     /// After a connection error, Netty discards all further input.
-    private void requireGrpc(boolean isGrpc) throws Http2Exception {
+    private void closeAndThrowUnlessGrpc(boolean isGrpc) throws Http2Exception {
         if (!isGrpc) {
             contextBeforeGrpc.close();
             throw Http2Exception.connectionError(Http2Error.PROTOCOL_ERROR, "its response is not gRPC");

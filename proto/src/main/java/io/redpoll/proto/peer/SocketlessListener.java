@@ -12,7 +12,7 @@ import java.net.SocketAddress;
 
 /// Stands in for the listening socket of a gRPC server whose connections are accepted elsewhere.
 final class SocketlessListener extends AbstractServerChannel {
-    static final InetSocketAddress ADDRESS = InetSocketAddress.createUnresolved("upgraded", 0);
+    static final InetSocketAddress PLACEHOLDER_ADDRESS = InetSocketAddress.createUnresolved("upgraded", 0);
 
     private final ChannelConfig config = new DefaultChannelConfig(this);
     private volatile boolean isOpen = true;
@@ -23,11 +23,11 @@ final class SocketlessListener extends AbstractServerChannel {
     /// Netty's acceptor runs on the connection's event loop, so that the connection cannot close while the acceptor
     /// adds its handlers. The pipeline would run it on the loop of this listener.
     void accept(Channel connection) {
-        var acceptor = pipeline().lastContext();
+        var acceptorContext = pipeline().lastContext();
         connection.eventLoop().submit(() -> {
             if (connection.isActive()) {
                 connection.config().setOption(ChannelOption.SO_KEEPALIVE, true);
-                ((ChannelInboundHandler) acceptor.handler()).channelRead(acceptor, connection);
+                ((ChannelInboundHandler) acceptorContext.handler()).channelRead(acceptorContext, connection);
             }
             return null;
         });
@@ -55,7 +55,7 @@ final class SocketlessListener extends AbstractServerChannel {
 
     @Override
     protected SocketAddress localAddress0() {
-        return ADDRESS;
+        return PLACEHOLDER_ADDRESS;
     }
 
     @Override

@@ -22,19 +22,19 @@ import java.util.function.Predicate;
 /// as much heap, and there can be thousands of calls.
 final class UnsentFrames extends ChannelDuplexHandler {
     /// The frames are charged in groups of this many, so that a connection that keeps up takes no lock.
-    private static final int FRAMES_PER_CHARGE_GROUP = 32;
+    private static final int FRAMES_PER_CHARGE_STEP = 32;
 
-    private static final int GROUP_OVERHEAD_BYTES = FRAMES_PER_CHARGE_GROUP * InboundFrames.BUFFER_OVERHEAD_BYTES;
+    private static final int HEAP_BYTES_PER_CHARGE_STEP = FRAMES_PER_CHARGE_STEP * InboundFrames.BUFFER_OVERHEAD_BYTES;
 
     /// Likewise, their bytes are charged in steps of this size.
-    private static final int CHARGE_STEP_BYTES = 2 << 10;
+    private static final int NATIVE_CHARGE_STEP_BYTES = 2 << 10;
 
     /// The sender of a larger message checks the memory while its call runs. That message may exceed the limit of all
     /// connections.
     private static final int SMALL_FRAME_BYTES_MAX = 128 << 10;
 
     /// The heap of a call's status, with the longest trailers that a server may send.
-    private static final int ENDED_STREAM_BYTES = 72 << 10;
+    private static final int HEAP_BYTES_PER_ENDED_STREAM = 72 << 10;
 
     private final PeerMemory.Usage memoryUsage;
     private final ChannelHandlerContext grpcContext;
@@ -52,16 +52,16 @@ final class UnsentFrames extends ChannelDuplexHandler {
     /// Not a record, because two frames are never equal.
     private static final class LargeFrame {
         final ByteBuf content;
-        final int length;
+        final int originalLength;
 
-        LargeFrame(ByteBuf content, int length) {
+        LargeFrame(ByteBuf content, int originalLength) {
             this.content = content;
-            this.length = length;
+            this.originalLength = originalLength;
         }
 
         /// Whether a slice of it may be in the socket's queue, and so keep all of it.
         boolean isPartlyWritten() {
-            return content.readableBytes() < length;
+            return content.readableBytes() < originalLength;
         }
     }
 
@@ -76,7 +76,7 @@ final class UnsentFrames extends ChannelDuplexHandler {
                 hasStreamClosedSinceCheck |= !unchargedLargeFrames.isEmpty();
                 if (endedStreamCount > 0) { // if it was another stream, the next read corrects that
                     endedStreamCount--;
-                    memoryUsage.charge(-ENDED_STREAM_BYTES, 0);
+                    memoryUsage.chargeAndEvictIfFull(-HEAP_BYTES_PER_ENDED_STREAM, 0);
                 }
             }
         });
@@ -86,15 +86,16 @@ final class UnsentFrames extends ChannelDuplexHandler {
     public void write(ChannelHandlerContext context, Object frame, ChannelPromise promise) throws Http2Exception {
         var content = frame instanceof ByteBufHolder data ? data.content() : Unpooled.EMPTY_BUFFER;
         int length = content.readableBytes();
-        var large = length > SMALL_FRAME_BYTES_MAX ? new LargeFrame(content, length) : null;
-        if (large != null) {
-            unchargedLargeFrames.add(large);
+        var largeFrame = length > SMALL_FRAME_BYTES_MAX ? new LargeFrame(content, length) : null;
+        if (largeFrame != null) {
+            unchargedLargeFrames.add(largeFrame);
         }
-        var written = promise.unvoid();
-        context.write(frame, written);
-        addUnsent(1, large == null ? length : 0); // after the write, because a charge may close the connection
-        written.addListener(result -> {
-            addUnsent(-1, large != null && unchargedLargeFrames.remove(large) ? 0 : -length);
+        var writePromise = promise.unvoid();
+        context.write(frame, writePromise);
+        adjustUnsentAndCharge(
+                1, largeFrame == null ? length : 0); // after the write, because a charge may close the connection
+        writePromise.addListener(result -> {
+            adjustUnsentAndCharge(-1, largeFrame != null && unchargedLargeFrames.remove(largeFrame) ? 0 : -length);
             if (!result.isSuccess() && length > 0 && !memoryUsage.isClosed()) {
                 context.executor().execute(() -> chargeDiscardedFrame(content, length));
             }
@@ -111,25 +112,26 @@ final class UnsentFrames extends ChannelDuplexHandler {
 
     /// A client keeps the status of a call until the socket has taken the reset of its stream.
     private void chargeEndedStreams(ChannelHandlerContext context) throws Http2Exception {
-        var queue = context.channel().unsafe().outboundBuffer();
-        int before = endedStreamCount;
+        var outboundBuffer = context.channel().unsafe().outboundBuffer();
+        int previousEndedStreamCount = endedStreamCount;
         endedStreamCount = 0;
-        if (!connection.isServer() && queue != null && !queue.isEmpty()) {
+        if (!connection.isServer() && outboundBuffer != null && !outboundBuffer.isEmpty()) {
             connection.forEachActiveStream(stream -> {
                 endedStreamCount += stream.state().remoteSideOpen() ? 0 : 1;
                 return true;
             });
         }
-        if (endedStreamCount != before) {
-            memoryUsage.charge((long) (endedStreamCount - before) * ENDED_STREAM_BYTES, 0);
+        if (endedStreamCount != previousEndedStreamCount) {
+            memoryUsage.chargeAndEvictIfFull(
+                    (long) (endedStreamCount - previousEndedStreamCount) * HEAP_BYTES_PER_ENDED_STREAM, 0);
         }
     }
 
     /// A slice in the socket's queue keeps the whole frame. An empty write shows when that queue has passed.
     private void chargeDiscardedFrame(ByteBuf content, int length) {
         if (content.refCnt() > 0) {
-            grpcContext.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> addUnsent(-1, -length));
-            addUnsent(1, length);
+            grpcContext.writeAndFlush(Unpooled.EMPTY_BUFFER).addListener(_ -> adjustUnsentAndCharge(-1, -length));
+            adjustUnsentAndCharge(1, length);
         }
     }
 
@@ -138,16 +140,16 @@ final class UnsentFrames extends ChannelDuplexHandler {
         if (unchargedLargeFrames.isEmpty()) {
             return;
         }
-        var flow = connection.remote().flowController();
-        if (hasStream(stream -> hasEnded(stream) && flow.hasFlowControlled(stream))) {
+        var flowController = connection.remote().flowController();
+        if (anyActiveStreamMatches(stream -> hasEnded(stream) && flowController.hasFlowControlled(stream))) {
             chargeLargeFrames(_ -> true);
-        } else if (hasStreamClosedSinceCheck || hasStream(this::hasEnded)) {
+        } else if (hasStreamClosedSinceCheck || anyActiveStreamMatches(this::hasEnded)) {
             chargeLargeFrames(LargeFrame::isPartlyWritten);
         }
         hasStreamClosedSinceCheck = false;
     }
 
-    private boolean hasStream(Predicate<Http2Stream> condition) throws Http2Exception {
+    private boolean anyActiveStreamMatches(Predicate<Http2Stream> condition) throws Http2Exception {
         return connection.forEachActiveStream(stream -> !condition.test(stream)) != null;
     }
 
@@ -160,17 +162,20 @@ final class UnsentFrames extends ChannelDuplexHandler {
     private void chargeLargeFrames(Predicate<LargeFrame> condition) {
         var frames = unchargedLargeFrames.stream().filter(condition).toList();
         frames.forEach(unchargedLargeFrames::remove);
-        addUnsent(0, frames.stream().mapToLong(frame -> frame.length).sum());
+        adjustUnsentAndCharge(
+                0, frames.stream().mapToLong(frame -> frame.originalLength).sum());
     }
 
-    private void addUnsent(int frames, long bytes) {
-        long groups =
-                (unsentFrameCount + frames) / FRAMES_PER_CHARGE_GROUP - unsentFrameCount / FRAMES_PER_CHARGE_GROUP;
-        long steps = (unsentBytes + bytes) / CHARGE_STEP_BYTES - unsentBytes / CHARGE_STEP_BYTES;
-        unsentFrameCount += frames;
-        unsentBytes += bytes;
-        if (groups != 0 || steps != 0) {
-            memoryUsage.charge(groups * GROUP_OVERHEAD_BYTES, steps * CHARGE_STEP_BYTES);
+    private void adjustUnsentAndCharge(int frameCountDelta, long bytesDelta) {
+        long heapStepDelta = (unsentFrameCount + frameCountDelta) / FRAMES_PER_CHARGE_STEP
+                - unsentFrameCount / FRAMES_PER_CHARGE_STEP;
+        long nativeStepDelta =
+                (unsentBytes + bytesDelta) / NATIVE_CHARGE_STEP_BYTES - unsentBytes / NATIVE_CHARGE_STEP_BYTES;
+        unsentFrameCount += frameCountDelta;
+        unsentBytes += bytesDelta;
+        if (heapStepDelta != 0 || nativeStepDelta != 0) {
+            memoryUsage.chargeAndEvictIfFull(
+                    heapStepDelta * HEAP_BYTES_PER_CHARGE_STEP, nativeStepDelta * NATIVE_CHARGE_STEP_BYTES);
         }
     }
 }

@@ -20,10 +20,10 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
     /// Long enough for a peer that is just starting on a busy machine.
     private static final int TIMEOUT_SECONDS = 20;
 
-    private static final int LINE_BYTES_MAX = 4096;
+    private static final int REPLY_LINE_BYTES_MAX = 4096;
 
     /// The first byte of the record with which a TLS server refuses a client (RFC 8446, section 5.1).
-    private static final byte TLS_ALERT = 21;
+    private static final byte TLS_ALERT_RECORD_TYPE = 21;
 
     /// Asked each time, because a login can be large, and can change while many handshakes wait.
     private final Supplier<PeerLogin> currentLogin;
@@ -42,38 +42,38 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
     /// Sends both commands in one piece, by which a server with too many clients recognizes a peer.
     @Override
     public void channelActive(ChannelHandlerContext context) {
-        var requests = context.alloc().buffer();
+        var requestBuffer = context.alloc().buffer();
         var login = currentLogin.get();
         awaitsAuthReply = !login.password().isEmpty();
         if (awaitsAuthReply) {
-            requests.writeBytes(CommandEncoder.encode(CommandEncoder.authCommand(login.user(), login.password())));
+            requestBuffer.writeBytes(CommandEncoder.encode(CommandEncoder.authCommand(login.user(), login.password())));
         }
-        requests.writeCharSequence(upgradeRequest, UTF_8);
-        context.writeAndFlush(requests);
-        var timeout = context.executor()
+        requestBuffer.writeCharSequence(upgradeRequest, UTF_8);
+        context.writeAndFlush(requestBuffer);
+        var timeoutTask = context.executor()
                 .schedule(
                         () -> fail(context, new IOException("no reply within " + TIMEOUT_SECONDS + " s")),
                         TIMEOUT_SECONDS,
                         TimeUnit.SECONDS);
-        context.channel().closeFuture().addListener(closed -> timeout.cancel(false));
+        context.channel().closeFuture().addListener(closed -> timeoutTask.cancel(false));
     }
 
     @Override
     protected void decode(ChannelHandlerContext context, ByteBuf in, List<Object> out) {
-        if (in.getByte(in.readerIndex()) == TLS_ALERT) {
+        if (in.getByte(in.readerIndex()) == TLS_ALERT_RECORD_TYPE) {
             in.skipBytes(in.readableBytes());
             fail(context, new PeerErrors.TlsRequiredException());
             return;
         }
-        int length = in.bytesBefore((byte) '\n') + 1;
-        if (length == 0 || length > LINE_BYTES_MAX) {
-            if (in.readableBytes() > LINE_BYTES_MAX) {
+        int lineBytes = in.bytesBefore((byte) '\n') + 1;
+        if (lineBytes == 0 || lineBytes > REPLY_LINE_BYTES_MAX) {
+            if (in.readableBytes() > REPLY_LINE_BYTES_MAX) {
                 in.skipBytes(in.readableBytes());
                 fail(context, new IOException("it does not speak Redis's protocol"));
             }
             return;
         }
-        var reply = in.readCharSequence(length, UTF_8).toString().strip();
+        var reply = in.readCharSequence(lineBytes, UTF_8).toString().strip();
         if (awaitsAuthReply) {
             awaitsAuthReply = false;
             authError = reply.startsWith("-") ? reply.substring(1) : "";
@@ -91,13 +91,13 @@ final class UpgradeHandshake extends ByteToMessageDecoder {
             return new OtherServerException();
         }
         if (error.startsWith("NOAUTH")) {
-            return new LoginException(withoutFullStop(authError.isEmpty() ? error : authError) + ". "
-                    + currentLogin.get().adviceOnRefusal());
+            return new LoginException(withoutTrailingPeriod(authError.isEmpty() ? error : authError) + ". "
+                    + currentLogin.get().adviceForFailedLogin());
         }
         return error.startsWith("DENIED") ? new LoginException(error) : new IOException(error);
     }
 
-    private static String withoutFullStop(String text) {
+    private static String withoutTrailingPeriod(String text) {
         return text.endsWith(".") ? text.substring(0, text.length() - 1) : text;
     }
 

@@ -11,17 +11,17 @@ public interface Arguments {
     Slice at(int index);
 
     /// The arguments from an index on, for a command that is itself an argument.
-    default Arguments from(int first) {
-        var all = this;
+    default Arguments from(int firstIndex) {
+        var allArguments = this;
         return new Arguments() {
             @Override
             public int count() {
-                return all.count() - first;
+                return allArguments.count() - firstIndex;
             }
 
             @Override
             public Slice at(int index) {
-                return all.at(first + index);
+                return allArguments.at(firstIndex + index);
             }
         };
     }

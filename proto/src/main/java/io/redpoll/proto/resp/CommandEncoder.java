@@ -12,9 +12,9 @@ public final class CommandEncoder {
     private CommandEncoder() {}
 
     /// The bytes of a command, with its arguments in [LosslessUtf8].
-    public static byte[] encode(String... words) {
-        var request = new StringBuilder("*" + words.length + "\r\n");
-        for (var word : words) {
+    public static byte[] encode(String... arguments) {
+        var request = new StringBuilder("*" + arguments.length + "\r\n");
+        for (var word : arguments) {
             request.append("$" + LosslessUtf8.encode(word).length + "\r\n" + word + "\r\n");
         }
         return LosslessUtf8.encode(request.toString());
@@ -28,14 +28,14 @@ public final class CommandEncoder {
     }
 
     /// Writes a command in several pieces, so `out` should be buffered.
-    public static void write(OutputStream out, List<byte[]> words) throws IOException {
-        writeLine(out, "*" + words.size());
-        writeArguments(out, words);
+    public static void write(OutputStream out, List<byte[]> arguments) throws IOException {
+        writeLine(out, "*" + arguments.size());
+        writeArguments(out, arguments);
     }
 
     /// Writes some arguments of a command whose header has been written.
-    public static void writeArguments(OutputStream out, List<byte[]> words) throws IOException {
-        for (var word : words) {
+    public static void writeArguments(OutputStream out, List<byte[]> arguments) throws IOException {
+        for (var word : arguments) {
             writeLine(out, "$" + word.length);
             out.write(word);
             out.write('\r');

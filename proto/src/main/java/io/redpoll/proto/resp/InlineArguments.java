@@ -15,70 +15,73 @@ final class InlineArguments {
     ///
     /// @param targetAddress memory for as many bytes as the line has
     /// @return false if quotes are not balanced
-    static boolean split(long from, long lineEnd, long targetAddress, Requests requests) {
-        long to = from;
-        while (to < lineEnd && Memory.getByte(to) != 0) {
-            to++;
+    static boolean split(long lineAddress, long lineEndAddress, long targetAddress, Requests requests) {
+        long endAddress = lineAddress;
+        while (endAddress < lineEndAddress && Memory.getByte(endAddress) != 0) {
+            endAddress++;
         }
-        long at = from;
-        long out = targetAddress;
+        long readAddress = lineAddress;
+        long writeAddress = targetAddress;
         while (true) {
-            while (at < to && isBlank(Memory.getByte(at))) {
-                at++;
+            while (readAddress < endAddress && isBlank(Memory.getByte(readAddress))) {
+                readAddress++;
             }
-            if (at == to) {
+            if (readAddress == endAddress) {
                 return true;
             }
-            at = readArgument(at, to, out, requests);
-            if (at < 0) {
+            readAddress = readArgument(readAddress, endAddress, writeAddress, requests);
+            if (readAddress < 0) {
                 return false;
             }
-            out += requests.pendingArgumentLength(requests.pendingArgumentCount() - 1);
+            writeAddress += requests.pendingArgumentLength(requests.pendingArgumentCount() - 1);
         }
     }
 
     /// Reads one argument and returns the address after it, or −1.
-    private static long readArgument(long from, long to, long targetAddress, Requests requests) {
-        long at = from;
-        long out = targetAddress;
-        while (at < to) {
-            byte next = Memory.getByte(at);
-            if (isSeparator(next)) {
+    private static long readArgument(long startAddress, long endAddress, long targetAddress, Requests requests) {
+        long readAddress = startAddress;
+        long writeAddress = targetAddress;
+        while (readAddress < endAddress) {
+            byte nextByte = Memory.getByte(readAddress);
+            if (isSeparator(nextByte)) {
                 break;
             }
-            at++;
-            if (next != '"' && next != '\'') {
-                Memory.putByte(out++, next);
+            readAddress++;
+            if (nextByte != '"' && nextByte != '\'') {
+                Memory.putByte(writeAddress++, nextByte);
                 continue;
             }
-            boolean closed = false;
-            while (at < to && !closed) {
-                byte quoted = Memory.getByte(at++);
-                if (quoted == next) {
-                    closed = true;
-                } else if (quoted == '\\' && at < to && (next == '"' || Memory.getByte(at) == '\'')) {
-                    byte escaped = Memory.getByte(at++);
-                    if (escaped == 'x'
-                            && next == '"'
-                            && at + 2 <= to
-                            && hexDigitAt(at) >= 0
-                            && hexDigitAt(at + 1) >= 0) {
-                        Memory.putByte(out++, (byte) (hexDigitAt(at) * 16 + hexDigitAt(at + 1)));
-                        at += 2;
+            boolean isQuoteClosed = false;
+            while (readAddress < endAddress && !isQuoteClosed) {
+                byte quotedByte = Memory.getByte(readAddress++);
+                if (quotedByte == nextByte) {
+                    isQuoteClosed = true;
+                } else if (quotedByte == '\\'
+                        && readAddress < endAddress
+                        && (nextByte == '"' || Memory.getByte(readAddress) == '\'')) {
+                    byte escapedByte = Memory.getByte(readAddress++);
+                    if (escapedByte == 'x'
+                            && nextByte == '"'
+                            && readAddress + 2 <= endAddress
+                            && hexDigitAt(readAddress) >= 0
+                            && hexDigitAt(readAddress + 1) >= 0) {
+                        Memory.putByte(
+                                writeAddress++, (byte) (hexDigitAt(readAddress) * 16 + hexDigitAt(readAddress + 1)));
+                        readAddress += 2;
                     } else {
-                        Memory.putByte(out++, next == '"' ? unescape(escaped) : escaped);
+                        Memory.putByte(writeAddress++, nextByte == '"' ? unescape(escapedByte) : escapedByte);
                     }
                 } else {
-                    Memory.putByte(out++, quoted);
+                    Memory.putByte(writeAddress++, quotedByte);
                 }
             }
-            if (!closed || (at < to && !isBlank(Memory.getByte(at)))) {
+            if (!isQuoteClosed || (readAddress < endAddress && !isBlank(Memory.getByte(readAddress)))) {
                 return -1;
             }
             break;
         }
-        requests.addArgument(targetAddress, (int) (out - targetAddress));
-        return at;
+        requests.addArgument(targetAddress, (int) (writeAddress - targetAddress));
+        return readAddress;
     }
 
     private static byte unescape(byte letter) {

@@ -30,10 +30,10 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
     private ByteBuf partialText = Unpooled.EMPTY_BUFFER;
 
     /// How much of the current line or bulk string has arrived.
-    private int receivedBytes;
+    private int receivedBytesOfElement;
 
     /// The length of the current bulk string; −1 within a line.
-    private int bulkBytes = -1;
+    private int expectedBulkBytes = -1;
 
     /// How many requests have no reply yet.
     private long pendingReplyCount;
@@ -55,22 +55,24 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
             in.skipBytes(in.readableBytes());
             throw new CorruptedFrameException("a reply without a request");
         }
-        int missingBytes = bulkBytes < 0 ? in.bytesBefore((byte) '\n') + 1 : bulkBytes + LINE_END_BYTES - receivedBytes;
+        int missingBytes = expectedBulkBytes < 0
+                ? in.bytesBefore((byte) '\n') + 1
+                : expectedBulkBytes + LINE_END_BYTES - receivedBytesOfElement;
         boolean isComplete = missingBytes > 0 && missingBytes <= in.readableBytes();
         appendPart(context, in.readSlice(isComplete ? missingBytes : in.readableBytes()));
         if (!isComplete) {
             return;
         }
         var text = takeText();
-        if (bulkBytes >= 0) {
+        if (expectedBulkBytes >= 0) {
             pendingReplyCount--;
-            replies.add(bulkContent(text));
-            bulkBytes = -1;
+            replies.add(extractBulkContent(text));
+            expectedBulkBytes = -1;
             return;
         }
         var line = text.stripTrailing();
         if (line.startsWith("$") && !line.equals("$-1")) {
-            bulkBytes = requireValidLength(parseLength(line.substring(1)));
+            expectedBulkBytes = requireValidLength(parseLength(line.substring(1)));
         } else {
             pendingReplyCount--;
             replies.add(line);
@@ -78,35 +80,35 @@ public final class ReplyDecoder extends ByteToMessageDecoder {
     }
 
     private void appendPart(ChannelHandlerContext context, ByteBuf part) {
-        int count = Math.min(part.readableBytes(), partialTextBytesMax.getAsInt() - partialText.readableBytes());
-        receivedBytes += part.readableBytes();
-        requireValidLength(Math.max(0, receivedBytes - LINE_END_BYTES));
-        if (count > 0) {
+        int keptBytes = Math.min(part.readableBytes(), partialTextBytesMax.getAsInt() - partialText.readableBytes());
+        receivedBytesOfElement += part.readableBytes();
+        requireValidLength(Math.max(0, receivedBytesOfElement - LINE_END_BYTES));
+        if (keptBytes > 0) {
             if (!partialText.isReadable()) {
-                partialText = context.alloc().directBuffer(count);
+                partialText = context.alloc().directBuffer(keptBytes);
             }
-            partialText.writeBytes(part, count);
+            partialText.writeBytes(part, keptBytes);
         }
     }
 
     private String takeText() {
         var text = partialText.toString(CHARSET);
         releasePartialText();
-        receivedBytes = 0;
+        receivedBytesOfElement = 0;
         return text;
     }
 
-    private String bulkContent(String text) {
-        if (text.length() >= bulkBytes) {
-            return text.substring(0, bulkBytes);
+    private String extractBulkContent(String text) {
+        if (text.length() >= expectedBulkBytes) {
+            return text.substring(0, expectedBulkBytes);
         }
-        int end = text.lastIndexOf('\n') + 1;
-        return end == 0 ? text : text.substring(0, end);
+        int lastLineEndIndex = text.lastIndexOf('\n') + 1;
+        return lastLineEndIndex == 0 ? text : text.substring(0, lastLineEndIndex);
     }
 
-    private static long parseLength(String length) {
+    private static long parseLength(String lengthText) {
         try {
-            return Long.parseLong(length);
+            return Long.parseLong(lengthText);
         } catch (NumberFormatException e) {
             return -1;
         }

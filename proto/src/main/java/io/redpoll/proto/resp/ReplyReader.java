@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 /// the end of the stream, and [ProtocolException] if a reply is not valid. Used by one thread; it blocks. An event
 /// loop uses [ReplyDecoder].
 public final class ReplyReader {
-    private static final int DEPTH_MAX = 16;
+    private static final int NESTING_DEPTH_MAX = 16;
 
     /// Far more than the replies of commands have, and little enough for the stack.
     private static final int TRUSTED_DEPTH_MAX = 1_000;
@@ -48,7 +48,7 @@ public final class ReplyReader {
     /// The beginning of the current line, which survives a timeout.
     private final StringBuilder partialLine = new StringBuilder();
 
-    private long bytesLeft;
+    private long remainingByteBudget;
     private boolean isTruncated;
 
     /// @param in should be buffered, because lines are read byte by byte
@@ -60,10 +60,10 @@ public final class ReplyReader {
     ///
     /// A [Status] may be read again after a timeout, and is always read to its end. If another reply
     /// [was cut][#isTruncated()], the connection must be closed.
-    public @Nullable Object readAtMost(int bytesMax) throws IOException {
-        bytesLeft = bytesMax;
+    public @Nullable Object readReplyTruncatedTo(int bytesMax) throws IOException {
+        remainingByteBudget = bytesMax;
         isTruncated = false;
-        return readReply(bytesMax, DEPTH_MAX);
+        return readReply(bytesMax, NESTING_DEPTH_MAX);
     }
 
     /// Whether a part of the last reply is missing.
@@ -71,9 +71,9 @@ public final class ReplyReader {
         return isTruncated;
     }
 
-    /// Like [#readAtMost(int)], for a trusted server: fails instead of cutting, and only at 2 GiB.
-    public @Nullable Object readWhole() throws IOException {
-        bytesLeft = Integer.MAX_VALUE;
+    /// Like [#readReplyTruncatedTo(int)], for a trusted server: fails instead of cutting, and only at 2 GiB.
+    public @Nullable Object readWholeReply() throws IOException {
+        remainingByteBudget = Integer.MAX_VALUE;
         isTruncated = false;
         var reply = readReply(Integer.MAX_VALUE, TRUSTED_DEPTH_MAX);
         if (isTruncated) {
@@ -83,13 +83,13 @@ public final class ReplyReader {
     }
 
     private @Nullable Object readReply(int lineBytesMax, int depthLeft) throws IOException {
-        var head = readLine(lineBytesMax, Overflow.CUT);
-        bytesLeft -= ELEMENT_OVERHEAD_BYTES + head.length() - 1;
-        return switch (head.isEmpty() ? ' ' : head.charAt(0)) {
-            case '+', '-' -> new Status(head.substring(1), head.startsWith("-"));
-            case ':' -> parseNumber(head, Long.MAX_VALUE);
-            case '$' -> readBulkString(parseNumber(head, Long.MAX_VALUE));
-            case '*' -> readArray(parseNumber(head, Long.MAX_VALUE), lineBytesMax, depthLeft);
+        var headerLine = readLine(lineBytesMax, Overflow.CUT);
+        remainingByteBudget -= ELEMENT_OVERHEAD_BYTES + headerLine.length() - 1;
+        return switch (headerLine.isEmpty() ? ' ' : headerLine.charAt(0)) {
+            case '+', '-' -> new Status(headerLine.substring(1), headerLine.startsWith("-"));
+            case ':' -> parseNumber(headerLine, Long.MAX_VALUE);
+            case '$' -> readBulkString(parseNumber(headerLine, Long.MAX_VALUE));
+            case '*' -> readArray(parseNumber(headerLine, Long.MAX_VALUE), lineBytesMax, depthLeft);
             default -> throw new ProtocolException("the reply is not RESP2");
         };
     }
@@ -98,11 +98,11 @@ public final class ReplyReader {
         if (length < 0) {
             return null;
         }
-        var bytes = new byte[(int) Math.clamp(bytesLeft, 0, length)];
+        var bytes = new byte[(int) Math.clamp(remainingByteBudget, 0, length)];
         if (in.readNBytes(bytes, 0, bytes.length) < bytes.length) {
             throw connectionClosedError();
         }
-        bytesLeft -= bytes.length;
+        remainingByteBudget -= bytes.length;
         if (bytes.length < length) {
             isTruncated = true;
         } else {
@@ -117,7 +117,7 @@ public final class ReplyReader {
         }
         var elements = new ArrayList<@Nullable Object>();
         while (elements.size() < count && !isTruncated) {
-            if (bytesLeft <= 0 || depthLeft == 0) {
+            if (remainingByteBudget <= 0 || depthLeft == 0) {
                 isTruncated = true;
             } else {
                 elements.add(readReply(lineBytesMax, depthLeft - 1));
@@ -131,25 +131,25 @@ public final class ReplyReader {
     ///
     /// @param bytesMax for all texts together; a text that does not fit is read as empty, so the connection stays
     ///     usable
-    public List<String> readTexts(int elementsMax, int bytesMax) throws IOException {
-        var head = readLine(bytesMax + 1);
-        if (!head.startsWith("*")) {
-            return List.of(readText(head, bytesMax));
+    public List<String> readReplyAsStrings(int elementsMax, int bytesMax) throws IOException {
+        var headerLine = readLine(bytesMax + 1);
+        if (!headerLine.startsWith("*")) {
+            return List.of(readText(headerLine, bytesMax));
         }
         var texts = new ArrayList<String>();
-        int leftBytes = bytesMax;
-        for (long count = parseNumber(head, elementsMax); count > 0; count--) {
-            texts.add(readText(readLine(bytesMax + 1), leftBytes));
-            leftBytes -= texts.getLast().length();
+        int remainingBytes = bytesMax;
+        for (long count = parseNumber(headerLine, elementsMax); count > 0; count--) {
+            texts.add(readText(readLine(bytesMax + 1), remainingBytes));
+            remainingBytes -= texts.getLast().length();
         }
         return List.copyOf(texts);
     }
 
-    private String readText(String head, int bytesMax) throws IOException {
-        if (!head.startsWith("$")) {
-            return head.length() > bytesMax ? "" : decodeAsUtf8(head);
+    private String readText(String headerLine, int bytesMax) throws IOException {
+        if (!headerLine.startsWith("$")) {
+            return headerLine.length() > bytesMax ? "" : decodeAsUtf8(headerLine);
         }
-        long length = parseNumber(head, Integer.MAX_VALUE);
+        long length = parseNumber(headerLine, Integer.MAX_VALUE);
         if (length < 0) {
             return "";
         }
@@ -169,11 +169,11 @@ public final class ReplyReader {
         var reader = new ReplyReader(replies.asInputStream());
         try {
             while (reader.in.available() > 0) {
-                var head = reader.readLine(Integer.MAX_VALUE);
-                if (head.startsWith("$")) {
-                    var _ = reader.readText(head, 0);
-                } else if (head.startsWith("-") && !isExpected.test(decodeAsUtf8(head.substring(1)))) {
-                    return decodeAsUtf8(head.substring(1));
+                var headerLine = reader.readLine(Integer.MAX_VALUE);
+                if (headerLine.startsWith("$")) {
+                    var _ = reader.readText(headerLine, 0);
+                } else if (headerLine.startsWith("-") && !isExpected.test(decodeAsUtf8(headerLine.substring(1)))) {
+                    return decodeAsUtf8(headerLine.substring(1));
                 }
             }
             return "";
@@ -190,17 +190,17 @@ public final class ReplyReader {
     }
 
     private String readLine(int bytesMax, Overflow overflow) throws IOException {
-        long count = 0;
-        for (int next = in.read(); next != '\n'; next = in.read()) {
-            if (next < 0) {
+        long lineBytes = 0;
+        for (int nextByte = in.read(); nextByte != '\n'; nextByte = in.read()) {
+            if (nextByte < 0) {
                 throw connectionClosedError();
             }
-            if (++count > bytesMax && overflow == Overflow.FAIL) {
+            if (++lineBytes > bytesMax && overflow == Overflow.FAIL) {
                 throw new ProtocolException("the reply is too long for a single line");
             }
-            if (next != '\r' && partialLine.length() < bytesMax) {
-                partialLine.append((char) next);
-            } else if (next != '\r') {
+            if (nextByte != '\r' && partialLine.length() < bytesMax) {
+                partialLine.append((char) nextByte);
+            } else if (nextByte != '\r') {
                 isTruncated = true;
             }
         }
@@ -209,16 +209,16 @@ public final class ReplyReader {
         return text;
     }
 
-    private static long parseNumber(String head, long max) throws ProtocolException {
+    private static long parseNumber(String headerLine, long numberMax) throws ProtocolException {
         try {
-            long number = Long.parseLong(head, 1, head.length(), 10);
-            if (number <= max) {
+            long number = Long.parseLong(headerLine, 1, headerLine.length(), 10);
+            if (number <= numberMax) {
                 return number;
             }
         } catch (NumberFormatException e) {
             // Reported below.
         }
-        throw new ProtocolException("a reply that begins with '" + head + "'");
+        throw new ProtocolException("a reply that begins with '" + headerLine + "'");
     }
 
     private static String decodeAsUtf8(String line) {

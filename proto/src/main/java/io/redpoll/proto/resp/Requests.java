@@ -11,17 +11,17 @@ import java.util.Arrays;
 /// large enough for usual requests. The addresses are those of the buffer that was read, and are valid as long as it
 /// is. Only arguments of inline commands are copies, which are valid until [#clear()].
 public final class Requests {
-    private static final long ARGUMENT_BYTES = Long.BYTES + Integer.BYTES;
-    private static final long REQUEST_BYTES = 2 * Long.BYTES + 1 + Integer.BYTES;
-    private static final int HEAP_EXEMPT_ARGUMENTS_MAX = 4_096;
+    private static final long HEAP_BYTES_PER_ARGUMENT = Long.BYTES + Integer.BYTES;
+    private static final long HEAP_BYTES_PER_REQUEST = 2 * Long.BYTES + 1 + Integer.BYTES;
+    private static final int ARGUMENTS_BEFORE_HEAP_CHECK = 4_096;
 
     /// The most heap that a parsed argument takes, while the arrays double.
-    public static final long ARGUMENT_PEAK_HEAP_BYTES = 3 * ARGUMENT_BYTES;
+    public static final long PEAK_HEAP_BYTES_PER_ARGUMENT = 3 * HEAP_BYTES_PER_ARGUMENT;
 
-    private static final int INLINE_COPY_BYTES_MIN = 4 * 1024;
+    private static final int INLINE_BUFFER_BYTES_MIN = 4 * 1024;
 
-    /// [#shrink()] frees arrays that have room for more arguments than this, because only very large requests need
-    /// them.
+    /// [#clearAndShrinkIfLarge()] frees arrays that have room for more arguments than this, because only very
+    /// large requests need them.
     private static final int RETAINED_ARGUMENTS_MAX = 16 * 1024;
 
     private int count;
@@ -36,8 +36,8 @@ public final class Requests {
 
     // Copies of the arguments of inline commands. The garbage collector unmaps the memory when a larger block replaces
     // it.
-    private MemorySegment inlineCopies = MemorySegment.NULL;
-    private long inlineCopiedBytes;
+    private MemorySegment inlineCommandBuffer = MemorySegment.NULL;
+    private long inlineBufferUsedBytes;
 
     public void clear() {
         count = 0;
@@ -48,35 +48,36 @@ public final class Requests {
     /// that they need.
     ///
     /// @return false if the heap has no room for that
-    public boolean tryClearAndReserve(int requests, int arguments) {
+    public boolean tryClearAndReserve(int requestCount, int argumentCount) {
         clear();
-        if (arguments <= HEAP_EXEMPT_ARGUMENTS_MAX) {
+        if (argumentCount <= ARGUMENTS_BEFORE_HEAP_CHECK) {
             return true;
         }
         synchronized (Requests.class) { // so that several threads do not find the same room
-            if (!MeasuredHeap.hasRoom(REQUEST_BYTES * requests + ARGUMENT_BYTES * arguments)) {
+            if (!MeasuredHeap.hasRoom(
+                    HEAP_BYTES_PER_REQUEST * requestCount + HEAP_BYTES_PER_ARGUMENT * argumentCount)) {
                 return false;
             }
-            if (arguments > argumentAddresses.length) {
-                argumentAddresses = new long[arguments];
-                argumentLengths = new int[arguments];
+            if (argumentCount > argumentAddresses.length) {
+                argumentAddresses = new long[argumentCount];
+                argumentLengths = new int[argumentCount];
             }
-            if (requests > startAddresses.length) {
-                allocateRequests(requests);
+            if (requestCount > startAddresses.length) {
+                allocateRequestArrays(requestCount);
             }
         }
         return true;
     }
 
-    private void allocateRequests(int requests) {
-        startAddresses = new long[requests];
-        endAddresses = new long[requests];
-        inlineFlags = new boolean[requests];
-        firstArgumentIndexes = new int[requests + 1];
+    private void allocateRequestArrays(int requestCapacity) {
+        startAddresses = new long[requestCapacity];
+        endAddresses = new long[requestCapacity];
+        inlineFlags = new boolean[requestCapacity];
+        firstArgumentIndexes = new int[requestCapacity + 1];
     }
 
     /// Frees arrays that are only needed for very large requests. All requests are removed.
-    public void shrink() {
+    public void clearAndShrinkIfLarge() {
         if (argumentAddresses.length > RETAINED_ARGUMENTS_MAX) {
             clear();
             argumentAddresses = new long[256];
@@ -84,7 +85,7 @@ public final class Requests {
         }
         if (startAddresses.length > RETAINED_ARGUMENTS_MAX) {
             clear();
-            allocateRequests(64);
+            allocateRequestArrays(64);
         }
     }
 
@@ -94,31 +95,31 @@ public final class Requests {
     }
 
     /// Number of arguments of a request, including the command's name; at least 1.
-    public int argumentCount(int request) {
-        return firstArgumentIndexes[request + 1] - firstArgumentIndexes[request];
+    public int argumentCount(int requestIndex) {
+        return firstArgumentIndexes[requestIndex + 1] - firstArgumentIndexes[requestIndex];
     }
 
-    public long address(int request, int argument) {
-        return argumentAddresses[firstArgumentIndexes[request] + argument];
+    public long argumentAddress(int requestIndex, int argumentIndex) {
+        return argumentAddresses[firstArgumentIndexes[requestIndex] + argumentIndex];
     }
 
-    public int length(int request, int argument) {
-        return argumentLengths[firstArgumentIndexes[request] + argument];
+    public int argumentLength(int requestIndex, int argumentIndex) {
+        return argumentLengths[firstArgumentIndexes[requestIndex] + argumentIndex];
     }
 
     /// The address of the request's first byte.
-    public long startAddress(int request) {
-        return startAddresses[request];
+    public long startAddress(int requestIndex) {
+        return startAddresses[requestIndex];
     }
 
     /// The address after the request's last byte.
-    public long endAddress(int request) {
-        return endAddresses[request];
+    public long endAddress(int requestIndex) {
+        return endAddresses[requestIndex];
     }
 
     /// Whether it is an inline command, so that its bytes are not RESP.
-    public boolean isInline(int request) {
-        return inlineFlags[request];
+    public boolean isInline(int requestIndex) {
+        return inlineFlags[requestIndex];
     }
 
     // The following methods are for RespReader: it adds the arguments of a request first, and closes the request when
@@ -151,18 +152,18 @@ public final class Requests {
     /// Memory for `bytes` bytes, valid until the next [#clear()]; 0 if there is not enough left.
     long reserveInlineCopy(long bytes) {
         if (count == 0) {
-            inlineCopiedBytes = 0;
+            inlineBufferUsedBytes = 0;
         }
-        if (inlineCopiedBytes + bytes >= inlineCopies.byteSize()) {
+        if (inlineBufferUsedBytes + bytes >= inlineCommandBuffer.byteSize()) {
             if (count > 0) {
                 return 0;
             }
             // Doubled, because the replaced blocks may wait long for a garbage collection.
-            inlineCopies = Arena.ofAuto().allocate(Math.max(INLINE_COPY_BYTES_MIN, 2 * bytes));
+            inlineCommandBuffer = Arena.ofAuto().allocate(Math.max(INLINE_BUFFER_BYTES_MIN, 2 * bytes));
         }
-        long room = inlineCopies.address() + inlineCopiedBytes;
-        inlineCopiedBytes += bytes;
-        return room;
+        long copyAddress = inlineCommandBuffer.address() + inlineBufferUsedBytes;
+        inlineBufferUsedBytes += bytes;
+        return copyAddress;
     }
 
     /// Number of arguments of the incomplete request.
@@ -170,12 +171,12 @@ public final class Requests {
         return totalArgumentCount - firstArgumentIndexes[count];
     }
 
-    long pendingArgumentAddress(int argument) {
-        return argumentAddresses[firstArgumentIndexes[count] + argument];
+    long pendingArgumentAddress(int argumentIndex) {
+        return argumentAddresses[firstArgumentIndexes[count] + argumentIndex];
     }
 
-    int pendingArgumentLength(int argument) {
-        return argumentLengths[firstArgumentIndexes[count] + argument];
+    int pendingArgumentLength(int argumentIndex) {
+        return argumentLengths[firstArgumentIndexes[count] + argumentIndex];
     }
 
     /// How many arguments fit before the arrays grow.

@@ -15,7 +15,7 @@ public final class RespClient implements AutoCloseable {
     /// Prepares a connected socket, for instance by starting TLS.
     @FunctionalInterface
     public interface Handshake {
-        OutgoingSocket.Streams run(OutgoingSocket connected, String host, int port) throws IOException;
+        OutgoingSocket.Streams run(OutgoingSocket connectedSocket, String host, int port) throws IOException;
     }
 
     /// The sizes of a connection's buffers on the heap.
@@ -31,10 +31,10 @@ public final class RespClient implements AutoCloseable {
     /// A client on streams that are connected already.
     ///
     /// @param socket gets the timeouts, and is closed with the client
-    public RespClient(Socket socket, InputStream in, OutputStream out, Buffers buffers) {
+    public RespClient(Socket socket, InputStream in, OutputStream out, Buffers bufferSizes) {
         this.socket = socket;
-        this.in = new BufferedInputStream(in, buffers.inputBytes);
-        this.out = buffers.outputBytes == 0 ? out : new BufferedOutputStream(out, buffers.outputBytes);
+        this.in = new BufferedInputStream(in, bufferSizes.inputBytes);
+        this.out = bufferSizes.outputBytes == 0 ? out : new BufferedOutputStream(out, bufferSizes.outputBytes);
         this.replyReader = new ReplyReader(this.in);
     }
 
@@ -44,17 +44,17 @@ public final class RespClient implements AutoCloseable {
     public static RespClient connect(
             OutgoingSocket socket,
             HostLookups lookups,
-            HostAndPort server,
+            HostAndPort serverAddress,
             int timeoutMs,
             Handshake handshake,
-            Buffers buffers)
+            Buffers bufferSizes)
             throws IOException {
         try {
-            socket.connect(lookups.resolve(server.host(), server.port(), timeoutMs), timeoutMs);
+            socket.connect(lookups.resolve(serverAddress.host(), serverAddress.port(), timeoutMs), timeoutMs);
             socket.setTcpNoDelay(true);
             socket.setSoTimeout(timeoutMs);
-            var streams = handshake.run(socket, server.host(), server.port());
-            return new RespClient(socket, streams.in(), streams.out(), buffers);
+            var streams = handshake.run(socket, serverAddress.host(), serverAddress.port());
+            return new RespClient(socket, streams.in(), streams.out(), bufferSizes);
         } catch (IOException | RuntimeException e) {
             socket.close();
             throw e;
@@ -62,8 +62,8 @@ public final class RespClient implements AutoCloseable {
     }
 
     /// Sends a command at once, in one piece.
-    public void send(String... words) throws IOException {
-        sendRaw(CommandEncoder.encode(words));
+    public void send(String... arguments) throws IOException {
+        sendRaw(CommandEncoder.encode(arguments));
     }
 
     /// Like [#send], for bytes that need no encoding.

@@ -7,23 +7,24 @@ import io.redpoll.platform.process.HeapBudget;
 ///
 /// @param argumentsMax number of arguments in a request
 /// @param argumentBytesMax size of an argument
-/// @param inlineBytesMax size of an inline command, and of a line with the length of an array or a string
+/// @param inlineCommandBytesMax size of an inline command, and of a line with the length of an array or a string
 /// @param isAuthenticated false if errors must say that the limits apply because the client has not authenticated
-public record RespLimits(int argumentsMax, long argumentBytesMax, int inlineBytesMax, boolean isAuthenticated) {
+public record RespLimits(int argumentsMax, long argumentBytesMax, int inlineCommandBytesMax, boolean isAuthenticated) {
     /// The most arguments of any request, including the command's name. Each needs some bytes of heap, even if it is
     /// empty.
     public static final int ARGUMENTS_MAX = 1024 * 1024;
 
-    private static final int INLINE_BYTES_MAX = 64 * 1024;
+    private static final int INLINE_COMMAND_BYTES_MAX = 64 * 1024;
 
     /// Servers send no long inline commands. Their arguments would take more heap than is expected for their size.
     private static final int MASTER_INLINE_BYTES_MAX = 256;
 
     /// Before authentication: 10 arguments of 16 KiB, as in Redis (networking.c, processMultibulkBuffer).
-    public static final RespLimits UNAUTHENTICATED = new RespLimits(10, 16 * 1024, INLINE_BYTES_MAX, false);
+    public static final RespLimits UNAUTHENTICATED = new RespLimits(10, 16 * 1024, INLINE_COMMAND_BYTES_MAX, false);
 
     /// Any number of arguments, and Redis's default of `proto-max-bulk-len`.
-    public static final RespLimits DEFAULT = new RespLimits(Integer.MAX_VALUE, 512L << 20, INLINE_BYTES_MAX, true);
+    public static final RespLimits DEFAULT =
+            new RespLimits(Integer.MAX_VALUE, 512L << 20, INLINE_COMMAND_BYTES_MAX, true);
 
     /// The limits for requests that this process or another node has written, for instance in the journal. They
     /// allow everything that can be stored, regardless of `proto-max-bulk-len`. The number of arguments is
@@ -42,6 +43,6 @@ public record RespLimits(int argumentsMax, long argumentBytesMax, int inlineByte
     ///
     /// @param argumentBytesMax `proto-max-bulk-len`
     public static RespLimits ofClient(long argumentBytesMax) {
-        return new RespLimits(ARGUMENTS_MAX, argumentBytesMax, INLINE_BYTES_MAX, true);
+        return new RespLimits(ARGUMENTS_MAX, argumentBytesMax, INLINE_COMMAND_BYTES_MAX, true);
     }
 }

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
 /// end with CR LF; an inline command may also end with LF alone, because people type it. A declared length never causes
 /// an allocation.
 ///
-/// After a protocol error the connection must be closed: [#error()] returns the reason, with Redis's message.
+/// After a protocol error the connection must be closed: [#protocolError()] returns the reason, with Redis's message.
 public final class RespReader {
-    private static final int ARGUMENTS_UNKNOWN = -1;
+    private static final int ARGUMENT_COUNT_UNKNOWN = -1;
     private static final int LENGTH_UNKNOWN = -1;
-    private static final int INCOMPLETE = -2;
+    private static final int RESULT_INCOMPLETE = -2;
     private static final short CRLF = 0x0a0d;
-    private static final int FAILED = -3;
+    private static final int RESULT_FAILED = -3;
 
     /// The limit for the payload of RESTORE, whatever the limit for arguments is.
     private static final int RESTORE_PAYLOAD_BYTES_MAX = 1 << 30;
@@ -31,10 +31,10 @@ public final class RespReader {
     private static final long HEAP_BYTES_PER_ARGUMENT = 24;
 
     private RespLimits limits;
-    private @Nullable String error;
+    private @Nullable String protocolError;
 
     // The request in progress; offsets are relative to its first byte.
-    private int expectedArgumentCount = ARGUMENTS_UNKNOWN;
+    private int expectedArgumentCount = ARGUMENT_COUNT_UNKNOWN;
     private int pendingArgumentBytes = LENGTH_UNKNOWN;
     private long resumeOffset;
     private int savedArgumentCount;
@@ -54,7 +54,7 @@ public final class RespReader {
 
     /// Forgets an incomplete request, so that the next [#read] parses it from its first byte.
     public void forgetIncompleteRequest() {
-        expectedArgumentCount = ARGUMENTS_UNKNOWN;
+        expectedArgumentCount = ARGUMENT_COUNT_UNKNOWN;
         pendingArgumentBytes = LENGTH_UNKNOWN;
         resumeOffset = 0;
         savedArgumentCount = 0;
@@ -67,7 +67,7 @@ public final class RespReader {
     /// Like [#forgetIncompleteRequest()], and also forgets an error. For a reader that continues with other data.
     public void reset() {
         forgetIncompleteRequest();
-        error = null;
+        protocolError = null;
     }
 
     /// Heap memory that is held for a request with many arguments until it has run; 0 for other requests.
@@ -83,7 +83,7 @@ public final class RespReader {
     }
 
     /// How many bytes of the incomplete request have been parsed, or belong to an argument whose length is known.
-    public long knownRequestBytes() {
+    public long incompleteRequestBytesMin() {
         return resumeOffset + Math.max(0, pendingArgumentBytes);
     }
 
@@ -93,153 +93,156 @@ public final class RespReader {
     }
 
     /// The error message if the client's data is not valid, beginning with `Protocol error: `; null if it is.
-    public @Nullable String error() {
-        return error;
+    public @Nullable String protocolError() {
+        return protocolError;
     }
 
     /// Adds the complete requests to `requests`, at most `requestsMax` in all.
     ///
-    /// @param from address of the first byte not consumed
-    /// @param to address after the last byte received
-    /// @return address after the last complete request; `from` if there is none
-    public long read(long from, long to, Requests requests, int requestsMax) {
-        long at = from;
-        while (at < to && error == null && requests.count() < requestsMax) {
-            boolean begun = expectedArgumentCount != ARGUMENTS_UNKNOWN;
-            long next = begun || Memory.getByte(at) == '*'
-                    ? readArray(at, to, requests)
-                    : readInlineCommand(at, to, requests);
-            if (next == at) {
+    /// @param startAddress address of the first byte not consumed
+    /// @param endAddress address after the last byte received
+    /// @return address after the last complete request; `startAddress` if there is none
+    public long read(long startAddress, long endAddress, Requests requests, int requestsMax) {
+        long readAddress = startAddress;
+        while (readAddress < endAddress && protocolError == null && requests.count() < requestsMax) {
+            boolean hasIncompleteRequest = expectedArgumentCount != ARGUMENT_COUNT_UNKNOWN;
+            long nextRequestAddress = hasIncompleteRequest || Memory.getByte(readAddress) == '*'
+                    ? readArray(readAddress, endAddress, requests)
+                    : readInlineCommand(readAddress, endAddress, requests);
+            if (nextRequestAddress == readAddress) {
                 break;
             }
-            at = next;
+            readAddress = nextRequestAddress;
         }
-        return at;
+        return readAddress;
     }
 
-    private long readArray(long start, long to, Requests requests) {
-        long at = start;
-        if (expectedArgumentCount == ARGUMENTS_UNKNOWN) {
-            int count = readArrayLength(start, to);
+    private long readArray(long requestAddress, long endAddress, Requests requests) {
+        long readAddress = requestAddress;
+        if (expectedArgumentCount == ARGUMENT_COUNT_UNKNOWN) {
+            int count = readArrayLength(requestAddress, endAddress);
             if (count < 0) {
-                return start;
+                return requestAddress;
             }
-            at = addressAfterNumber;
+            readAddress = addressAfterNumber;
             if (count == 0) {
-                return at;
+                return readAddress;
             }
             expectedArgumentCount = count;
         } else {
-            at = start + resumeOffset;
+            readAddress = requestAddress + resumeOffset;
         }
-        int wanted = expectedArgumentCount - savedArgumentCount;
-        while (requests.pendingArgumentCount() < wanted) {
+        int missingArgumentCount = expectedArgumentCount - savedArgumentCount;
+        while (requests.pendingArgumentCount() < missingArgumentCount) {
             int length = pendingArgumentBytes;
             if (length == LENGTH_UNKNOWN) {
-                length = readBulkLength(at, to, start, requests);
+                length = readBulkLength(readAddress, endAddress, requestAddress, requests);
                 if (length < 0) {
-                    saveIncompleteRequest(start, at, LENGTH_UNKNOWN, requests);
-                    return start;
+                    saveIncompleteRequest(requestAddress, readAddress, LENGTH_UNKNOWN, requests);
+                    return requestAddress;
                 }
-                at = addressAfterNumber;
+                readAddress = addressAfterNumber;
             }
-            if (to - at < length + 2L) {
-                saveIncompleteRequest(start, at, length, requests);
-                return start;
+            if (endAddress - readAddress < length + 2L) {
+                saveIncompleteRequest(requestAddress, readAddress, length, requests);
+                return requestAddress;
             }
-            if (Memory.getShort(at + length) != CRLF) {
-                fail("expected CRLF after a bulk string");
+            if (Memory.getShort(readAddress + length) != CRLF) {
+                recordProtocolError("expected CRLF after a bulk string");
                 requests.dropPendingArguments();
-                return start;
+                return requestAddress;
             }
-            requests.addArgument(at, length);
-            at += length + 2L;
+            requests.addArgument(readAddress, length);
+            readAddress += length + 2L;
             pendingArgumentBytes = LENGTH_UNKNOWN;
         }
         if (savedArgumentCount > 0) {
-            saveArguments(start, requests);
+            saveArguments(requestAddress, requests);
             for (int i = 0; i < savedArgumentCount; i++) {
-                requests.addArgument(start + savedArgumentOffsets[i], savedArgumentLengths[i]);
+                requests.addArgument(requestAddress + savedArgumentOffsets[i], savedArgumentLengths[i]);
             }
         }
-        requests.finishRequest(start, at, false);
+        requests.finishRequest(requestAddress, readAddress, false);
         forgetIncompleteRequest();
-        return at;
+        return readAddress;
     }
 
     /// Stores the state of an incomplete request, so that the next read continues at the same position.
-    private void saveIncompleteRequest(long start, long at, int length, Requests requests) {
-        if (error != null) {
+    private void saveIncompleteRequest(long requestAddress, long resumeAddress, int argumentLength, Requests requests) {
+        if (protocolError != null) {
             requests.dropPendingArguments();
             return;
         }
-        resumeOffset = at - start;
-        pendingArgumentBytes = length;
-        saveArguments(start, requests);
+        resumeOffset = resumeAddress - requestAddress;
+        pendingArgumentBytes = argumentLength;
+        saveArguments(requestAddress, requests);
     }
 
     /// Stores the arguments of the incomplete request after those of earlier reads. Each is copied once, however often
     /// the request is interrupted.
-    private void saveArguments(long start, Requests requests) {
-        int open = requests.pendingArgumentCount();
-        int count = savedArgumentCount + open;
-        if (savedArgumentOffsets.length < count) {
-            int capacity = Math.max(16, count * 2);
+    private void saveArguments(long requestAddress, Requests requests) {
+        int pendingCount = requests.pendingArgumentCount();
+        int newSavedCount = savedArgumentCount + pendingCount;
+        if (savedArgumentOffsets.length < newSavedCount) {
+            int capacity = Math.max(16, newSavedCount * 2);
             savedArgumentOffsets = Arrays.copyOf(savedArgumentOffsets, capacity);
             savedArgumentLengths = Arrays.copyOf(savedArgumentLengths, capacity);
         }
-        for (int i = 0; i < open; i++) {
-            savedArgumentOffsets[savedArgumentCount + i] = requests.pendingArgumentAddress(i) - start;
+        for (int i = 0; i < pendingCount; i++) {
+            savedArgumentOffsets[savedArgumentCount + i] = requests.pendingArgumentAddress(i) - requestAddress;
             savedArgumentLengths[savedArgumentCount + i] = requests.pendingArgumentLength(i);
         }
-        savedArgumentCount = count;
+        savedArgumentCount = newSavedCount;
         requests.dropPendingArguments();
     }
 
     /// Reads the count after `*`; a negative one means an empty request, as in Redis.
-    private int readArrayLength(long at, long to) {
-        long count = readNumber(at + 1, to, "invalid multibulk length");
-        if (count == INCOMPLETE || count == FAILED) {
+    private int readArrayLength(long headerAddress, long endAddress) {
+        long count = readNumber(headerAddress + 1, endAddress, "invalid multibulk length");
+        if (count == RESULT_INCOMPLETE || count == RESULT_FAILED) {
             return (int) count;
         }
         if (count > limits.argumentsMax()) {
-            return fail(limits.isAuthenticated() ? "invalid multibulk length" : "unauthenticated multibulk length");
+            return recordProtocolError(
+                    limits.isAuthenticated() ? "invalid multibulk length" : "unauthenticated multibulk length");
         }
         return (int) Math.max(0, count);
     }
 
     /// Reads the length after `$`.
-    private int readBulkLength(long at, long to, long start, Requests requests) {
-        if (at == to) {
-            return INCOMPLETE;
+    private int readBulkLength(long headerAddress, long endAddress, long requestAddress, Requests requests) {
+        if (headerAddress == endAddress) {
+            return RESULT_INCOMPLETE;
         }
-        if (Memory.getByte(at) != '$') {
-            return fail("expected '$', got '" + printable(Memory.getByte(at)) + "'");
+        if (Memory.getByte(headerAddress) != '$') {
+            return recordProtocolError("expected '$', got '" + printable(Memory.getByte(headerAddress)) + "'");
         }
-        long length = readNumber(at + 1, to, "invalid bulk length");
-        if (length == INCOMPLETE || length == FAILED) {
+        long length = readNumber(headerAddress + 1, endAddress, "invalid bulk length");
+        if (length == RESULT_INCOMPLETE || length == RESULT_FAILED) {
             return (int) length;
         }
         if (length < 0) {
-            return fail("invalid bulk length");
+            return recordProtocolError("invalid bulk length");
         }
         if (length > limits.argumentBytesMax()
-                && !(length <= RESTORE_PAYLOAD_BYTES_MAX && isRestore(start, requests))) {
-            return fail(limits.isAuthenticated() ? "invalid bulk length" : "unauthenticated bulk length");
+                && !(length <= RESTORE_PAYLOAD_BYTES_MAX && isRestoreCommand(requestAddress, requests))) {
+            return recordProtocolError(
+                    limits.isAuthenticated() ? "invalid bulk length" : "unauthenticated bulk length");
         }
         return (int) length;
     }
 
     /// Whether the incomplete request is a RESTORE. Its payload needs a higher limit, because it is larger than the
     /// value that it encodes, and the value itself may reach the limit for arguments.
-    private boolean isRestore(long start, Requests requests) {
+    private boolean isRestoreCommand(long requestAddress, Requests requests) {
         if (!limits.isAuthenticated() || savedArgumentCount + requests.pendingArgumentCount() == 0) {
             return false;
         }
-        long name = savedArgumentCount > 0 ? start + savedArgumentOffsets[0] : requests.pendingArgumentAddress(0);
+        long nameAddress =
+                savedArgumentCount > 0 ? requestAddress + savedArgumentOffsets[0] : requests.pendingArgumentAddress(0);
         int length = savedArgumentCount > 0 ? savedArgumentLengths[0] : requests.pendingArgumentLength(0);
-        var word = new Slice().point(name, length);
-        return word.is("RESTORE") || word.is("RESTORE-ASKING");
+        var commandName = new Slice().point(nameAddress, length);
+        return commandName.is("RESTORE") || commandName.is("RESTORE-ASKING");
     }
 
     private static String printable(byte value) {
@@ -251,99 +254,107 @@ public final class RespReader {
     ///
     /// As in Redis, the integer has no leading zero (util.c, string2ll) and is no larger than an int. So the line
     /// is short, and reading an incomplete line again is cheap.
-    private long readNumber(long from, long to, String errorIfMalformed) {
-        if (to - from >= Integer.BYTES) {
+    private long readNumber(long startAddress, long endAddress, String errorIfMalformed) {
+        if (endAddress - startAddress >= Integer.BYTES) {
             // Most numbers have one or two digits.
-            int word = Memory.getInt(from);
-            int first = (word & 0xff) - '0';
-            int second = (word >>> 8 & 0xff) - '0';
-            if (first >= 0 && first <= 9 && (word >>> 8 & 0xffff) == CRLF) {
-                addressAfterNumber = from + 3;
-                return first;
+            int firstFourBytes = Memory.getInt(startAddress);
+            int leadingDigit = (firstFourBytes & 0xff) - '0';
+            int secondDigit = (firstFourBytes >>> 8 & 0xff) - '0';
+            if (leadingDigit >= 0 && leadingDigit <= 9 && (firstFourBytes >>> 8 & 0xffff) == CRLF) {
+                addressAfterNumber = startAddress + 3;
+                return leadingDigit;
             }
-            if (first > 0 && first <= 9 && second >= 0 && second <= 9 && word >>> 16 == CRLF) {
-                addressAfterNumber = from + 4;
-                return 10L * first + second;
+            if (leadingDigit > 0
+                    && leadingDigit <= 9
+                    && secondDigit >= 0
+                    && secondDigit <= 9
+                    && firstFourBytes >>> 16 == CRLF) {
+                addressAfterNumber = startAddress + 4;
+                return 10L * leadingDigit + secondDigit;
             }
         }
-        long at = from;
-        boolean negative = at < to && Memory.getByte(at) == '-';
-        if (negative) {
-            at++;
+        long readAddress = startAddress;
+        boolean isNegative = readAddress < endAddress && Memory.getByte(readAddress) == '-';
+        if (isNegative) {
+            readAddress++;
         }
         long value = 0;
-        long firstDigit = at;
-        while (at < to) {
-            int digit = Memory.getByte(at) - '0';
+        long firstDigitAddress = readAddress;
+        while (readAddress < endAddress) {
+            int digit = Memory.getByte(readAddress) - '0';
             if (digit < 0 || digit > 9) {
                 break;
             }
-            boolean isNegativeZero = negative && digit == 0 && at == firstDigit;
-            boolean hasLeadingZero = value == 0 && at > firstDigit;
+            boolean isNegativeZero = isNegative && digit == 0 && readAddress == firstDigitAddress;
+            boolean hasLeadingZero = value == 0 && readAddress > firstDigitAddress;
             if (isNegativeZero || hasLeadingZero) {
-                return fail(errorIfMalformed);
+                return recordProtocolError(errorIfMalformed);
             }
             value = value * 10 + digit;
             if (value > Integer.MAX_VALUE) {
-                return fail(errorIfMalformed);
+                return recordProtocolError(errorIfMalformed);
             }
-            at++;
+            readAddress++;
         }
-        if (at == to) {
-            return INCOMPLETE;
+        if (readAddress == endAddress) {
+            return RESULT_INCOMPLETE;
         }
-        boolean empty = at == firstDigit;
-        if (empty || Memory.getByte(at) != '\r' || (to - at > 1 && Memory.getByte(at + 1) != '\n')) {
-            return fail(errorIfMalformed);
+        boolean hasNoDigits = readAddress == firstDigitAddress;
+        if (hasNoDigits
+                || Memory.getByte(readAddress) != '\r'
+                || (endAddress - readAddress > 1 && Memory.getByte(readAddress + 1) != '\n')) {
+            return recordProtocolError(errorIfMalformed);
         }
-        if (to - at < 2) {
-            return INCOMPLETE;
+        if (endAddress - readAddress < 2) {
+            return RESULT_INCOMPLETE;
         }
-        addressAfterNumber = at + 2;
-        return negative ? -1 : value;
+        addressAfterNumber = readAddress + 2;
+        return isNegative ? -1 : value;
     }
 
-    private int fail(String why) {
-        error = "Protocol error: " + why;
-        return FAILED;
+    private int recordProtocolError(String reason) {
+        protocolError = "Protocol error: " + reason;
+        return RESULT_FAILED;
     }
 
     /// Reads an inline command and splits it into arguments. These are copies, because unquoting changes them and the
     /// line may be read again (see [#forgetIncompleteRequest()]).
-    private long readInlineCommand(long start, long to, Requests requests) {
-        long newline = start + resumeOffset;
-        while (newline < to && Memory.getByte(newline) != '\n') {
-            newline++;
+    private long readInlineCommand(long lineAddress, long endAddress, Requests requests) {
+        long newlineAddress = lineAddress + resumeOffset;
+        while (newlineAddress < endAddress && Memory.getByte(newlineAddress) != '\n') {
+            newlineAddress++;
         }
         // As in Redis, the read that completes a line may take it above the limit.
-        if (newline - start > (newline == to ? 1L : 2L) * limits.inlineBytesMax()) {
-            fail("too big inline request");
-            return start;
+        if (newlineAddress - lineAddress > (newlineAddress == endAddress ? 1L : 2L) * limits.inlineCommandBytesMax()) {
+            recordProtocolError("too big inline request");
+            return lineAddress;
         }
-        if (newline == to) {
-            resumeOffset = newline - start;
-            return start;
+        if (newlineAddress == endAddress) {
+            resumeOffset = newlineAddress - lineAddress;
+            return lineAddress;
         }
-        long end = newline > start && Memory.getByte(newline - 1) == '\r' ? newline - 1 : newline;
-        long copy = requests.reserveInlineCopy(end - start);
-        if (copy == 0) {
-            resumeOffset = newline - start;
-            return start;
+        long lineEndAddress = newlineAddress > lineAddress && Memory.getByte(newlineAddress - 1) == '\r'
+                ? newlineAddress - 1
+                : newlineAddress;
+        long copyAddress = requests.reserveInlineCopy(lineEndAddress - lineAddress);
+        if (copyAddress == 0) {
+            resumeOffset = newlineAddress - lineAddress;
+            return lineAddress;
         }
         resumeOffset = 0;
-        if (!InlineArguments.split(start, end, copy, requests)) {
+        if (!InlineArguments.split(lineAddress, lineEndAddress, copyAddress, requests)) {
             requests.dropPendingArguments();
-            fail("unbalanced quotes in request");
-            return start;
+            recordProtocolError("unbalanced quotes in request");
+            return lineAddress;
         }
         if (requests.pendingArgumentCount() > limits.argumentsMax()) {
             requests.dropPendingArguments();
-            fail("unauthenticated multibulk length");
-            return start;
+            recordProtocolError("unauthenticated multibulk length");
+            return lineAddress;
         }
         if (requests.pendingArgumentCount() > 0) {
-            requests.finishRequest(start, newline + 1, true);
+            requests.finishRequest(lineAddress, newlineAddress + 1, true);
         }
-        return newline + 1;
+        return newlineAddress + 1;
     }
 }

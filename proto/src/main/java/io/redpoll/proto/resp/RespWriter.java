@@ -34,7 +34,7 @@ public final class RespWriter {
 
     /// A writer that is reused keeps a buffer of at most this size. Each thread has about ten, which may grow into
     /// the margin of the [MemoryCeiling].
-    private static final int RETAINED_CAPACITY_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
+    private static final int RETAINED_CAPACITY_BYTES_MAX = MemoryCeiling.MEMORY_LIMIT_BYTES > 0 ? 128 << 10 : 1 << 20;
     private static final int SHRINK_THRESHOLD_BYTES = 16 * 1024;
 
     /// The [GrowthCheck] is not called until the buffer grows beyond this size.
@@ -98,8 +98,8 @@ public final class RespWriter {
 
     /// Size of the current buffer in bytes. From any thread; may be slightly out of date.
     public int capacity() {
-        var held = buffer;
-        return held == null ? 0 : held.capacity();
+        var currentBuffer = buffer;
+        return currentBuffer == null ? 0 : currentBuffer.capacity();
     }
 
     /// Allocates memory for this many further bytes, so that writing them cannot fail.
@@ -125,7 +125,7 @@ public final class RespWriter {
     /// Removes everything, and frees a large buffer. For writers that are reused.
     public void clear() {
         truncate(0);
-        if (limitAddress - baseAddress > RETAINED_CAPACITY_MAX) {
+        if (limitAddress - baseAddress > RETAINED_CAPACITY_BYTES_MAX) {
             release();
         }
     }
@@ -133,28 +133,28 @@ public final class RespWriter {
     /// Moves the bytes to a smaller buffer if they fill little of a large one, as after [#truncate(int)].
     public void shrink() {
         if (capacity() > SHRINK_THRESHOLD_BYTES && size() < capacity() / 4) {
-            var large = takeBuffer();
-            if (large != null) {
-                int size = large.writerIndex();
+            var largeBuffer = takeBuffer();
+            if (largeBuffer != null) {
+                int size = largeBuffer.writerIndex();
                 setBuffer(GrowingBuffers.allocate(allocator, Math.max(INITIAL_BYTES, size)), size);
-                Memory.copy(large.memoryAddress(), baseAddress, size);
-                large.release();
+                Memory.copy(largeBuffer.memoryAddress(), baseAddress, size);
+                largeBuffer.release();
             }
         }
     }
 
     /// Removes everything, and frees the buffer. The writer can be used again.
     public void release() {
-        var taken = takeBuffer();
-        if (taken != null) {
-            taken.release();
+        var takenBuffer = takeBuffer();
+        if (takenBuffer != null) {
+            takenBuffer.release();
         }
     }
 
     /// Returns the written bytes, which the caller must release; null if there are none.
     public @Nullable ByteBuf takeBuffer() {
-        var taken = buffer;
-        if (taken == null) {
+        var takenBuffer = buffer;
+        if (takenBuffer == null) {
             return null;
         }
         int size = size();
@@ -163,10 +163,10 @@ public final class RespWriter {
         writeAddress = 0;
         limitAddress = 0;
         if (size == 0) {
-            taken.release();
+            takenBuffer.release();
             return null;
         }
-        return taken.writerIndex(size);
+        return takenBuffer.writerIndex(size);
     }
 
     /// `+OK`.
@@ -302,46 +302,46 @@ public final class RespWriter {
         writeHeader(protocol >= 3 ? '>' : '*', count);
     }
 
-    /// Inserts the header of an array before its elements, which have already been written. `mark` is the value that
-    /// [#size()] had before the first element.
-    public void insertArrayHeader(int mark, int count) {
-        insertHeader('*', mark, count);
+    /// Inserts the header of an array before its elements, which have already been written. `insertOffset` is the
+    /// value that [#size()] had before the first element.
+    public void insertArrayHeader(int insertOffset, int count) {
+        insertHeader('*', insertOffset, count);
     }
 
     /// Like [#insertArrayHeader(int, int)], for a set.
-    public void insertSetHeader(int mark, int count) {
-        insertHeader(protocol >= 3 ? '~' : '*', mark, count);
+    public void insertSetHeader(int insertOffset, int count) {
+        insertHeader(protocol >= 3 ? '~' : '*', insertOffset, count);
     }
 
     /// Like [#insertArrayHeader(int, int)], for a map of `count` pairs.
-    public void insertMapHeader(int mark, int count) {
-        insertHeader(protocol >= 3 ? '%' : '*', mark, protocol >= 3 ? count : 2L * count);
+    public void insertMapHeader(int insertOffset, int count) {
+        insertHeader(protocol >= 3 ? '%' : '*', insertOffset, protocol >= 3 ? count : 2L * count);
     }
 
-    /// Inserts a bulk string at position `mark`, an earlier value of [#size()], before everything that was written
-    /// since.
-    public void insertBulk(int mark, Slice value) {
+    /// Inserts a bulk string at position `insertOffset`, an earlier value of [#size()], before everything that was
+    /// written since.
+    public void insertBulk(int insertOffset, Slice value) {
         long bytes = 1L + Numbers.decimalLength(value.length()) + 2 + value.length() + 2;
         ensureWritable(bytes);
-        int bytesAfterMark = Math.max(0, size() - mark); // the growth check may have removed bytes
-        long from = writeAddress - bytesAfterMark;
-        Memory.move(from, from + bytes, bytesAfterMark);
-        writeAddress = from;
+        int trailingBytes = Math.max(0, size() - insertOffset); // the growth check may have removed bytes
+        long insertAddress = writeAddress - trailingBytes;
+        Memory.move(insertAddress, insertAddress + bytes, trailingBytes);
+        writeAddress = insertAddress;
         writeHeaderUnchecked('$', value.length());
         Memory.copy(value.address(), writeAddress, value.length());
         writeAddress += value.length();
         writeCrlfUnchecked();
-        writeAddress += bytesAfterMark;
+        writeAddress += trailingBytes;
     }
 
-    private void insertHeader(char type, int mark, long count) {
-        int digits = Numbers.decimalLength(count);
-        int headerBytes = digits + 3;
+    private void insertHeader(char type, int insertOffset, long count) {
+        int digitCount = Numbers.decimalLength(count);
+        int headerBytes = digitCount + 3;
         ensureWritable(headerBytes);
-        int elementBytes = Math.max(0, size() - mark); // the growth check may have removed bytes
-        long from = writeAddress - elementBytes;
-        Memory.move(from, from + headerBytes, elementBytes);
-        writeAddress = from;
+        int elementBytes = Math.max(0, size() - insertOffset); // the growth check may have removed bytes
+        long insertAddress = writeAddress - elementBytes;
+        Memory.move(insertAddress, insertAddress + headerBytes, elementBytes);
+        writeAddress = insertAddress;
         writeHeaderUnchecked(type, count);
         writeAddress += elementBytes;
     }
@@ -375,10 +375,10 @@ public final class RespWriter {
     public void bulk(double value) {
         ensureWritable(HEADER_BYTES_MAX + Doubles.WRITTEN_BYTES_MAX + 2);
         // The header has 4 bytes if the text is shorter than 10 bytes, otherwise 5.
-        long text = writeAddress + 5;
-        int length = Doubles.write(text, value);
+        long textAddress = writeAddress + 5;
+        int length = Doubles.write(textAddress, value);
         writeHeaderUnchecked('$', length);
-        Memory.move(text, writeAddress, length);
+        Memory.move(textAddress, writeAddress, length);
         writeAddress += length;
         Memory.putShort(writeAddress, CRLF);
         writeAddress += 2;
@@ -465,25 +465,25 @@ public final class RespWriter {
     /// Appends a buffer that was taken from another writer, and takes ownership of it. If this writer is empty, it uses
     /// that buffer without copying.
     ///
-    /// @param written the result of [#takeBuffer()]
-    public void append(ByteBuf written) {
+    /// @param encodedReplies the result of [#takeBuffer()]
+    public void appendAndRelease(ByteBuf encodedReplies) {
         if (size() > 0) {
             try {
-                if (!shouldDiscard(written.writerIndex())) {
-                    raw(written.memoryAddress(), written.writerIndex());
+                if (!shouldDiscard(encodedReplies.writerIndex())) {
+                    raw(encodedReplies.memoryAddress(), encodedReplies.writerIndex());
                 }
             } finally {
-                written.release();
+                encodedReplies.release();
             }
             return;
         }
         if (buffer != null) {
             buffer.release();
         }
-        buffer = written;
-        baseAddress = written.memoryAddress();
-        writeAddress = baseAddress + written.writerIndex();
-        limitAddress = baseAddress + written.capacity();
+        buffer = encodedReplies;
+        baseAddress = encodedReplies.memoryAddress();
+        writeAddress = baseAddress + encodedReplies.writerIndex();
+        limitAddress = baseAddress + encodedReplies.capacity();
     }
 
     /// Like [#raw(long, int)], from an array.
@@ -521,9 +521,9 @@ public final class RespWriter {
             return;
         }
         if (number >= 10 && number < 100) {
-            int both = (int) number;
-            int tens = '0' + both / 10;
-            int ones = '0' + both % 10;
+            int twoDigitNumber = (int) number;
+            int tens = '0' + twoDigitNumber / 10;
+            int ones = '0' + twoDigitNumber % 10;
             Memory.putInt(writeAddress, type | (tens << 8) | (ones << 16) | ('\r' << 24));
             Memory.putByte(writeAddress + 4, (byte) '\n');
             writeAddress += 5;
@@ -565,22 +565,22 @@ public final class RespWriter {
         }
         int size = size();
         BufferTooLongException.throwIfTooLong(size + bytes);
-        var old = buffer;
+        var oldBuffer = buffer;
         setBuffer(
-                old == null
+                oldBuffer == null
                         ? GrowingBuffers.allocate(allocator, (int) Math.max(INITIAL_BYTES, bytes))
-                        : GrowingBuffers.ensureWritable(old.writerIndex(size), bytes),
+                        : GrowingBuffers.ensureWritable(oldBuffer.writerIndex(size), bytes),
                 size);
     }
 
-    private void setBuffer(ByteBuf next, int size) {
-        buffer = next;
-        if (!next.hasMemoryAddress()) {
+    private void setBuffer(ByteBuf newBuffer, int writtenBytes) {
+        buffer = newBuffer;
+        if (!newBuffer.hasMemoryAddress()) {
             throw new IllegalStateException(
                     "the allocator gives no direct buffers with an address: allow Netty's Unsafe");
         }
-        baseAddress = next.memoryAddress();
-        writeAddress = baseAddress + size;
-        limitAddress = baseAddress + next.capacity();
+        baseAddress = newBuffer.memoryAddress();
+        writeAddress = baseAddress + writtenBytes;
+        limitAddress = baseAddress + newBuffer.capacity();
     }
 }

@@ -29,11 +29,11 @@ public final class SnapshotTransfer {
     ///
     /// @throws IOException if it is too long for a line of a master
     public static String readNonEmptyLine(InputStream in) throws IOException {
-        var replies = new ReplyReader(in);
+        var replyReader = new ReplyReader(in);
         try {
             String line;
             do {
-                line = replies.readLine(LINE_BYTES_MAX + 1); // with its carriage return
+                line = replyReader.readLine(LINE_BYTES_MAX + 1); // with its carriage return
             } while (line.isEmpty());
             return line;
         } catch (EOFException e) {
@@ -44,45 +44,48 @@ public final class SnapshotTransfer {
     }
 
     /// Copies the file. Begins with the line that contains its length or its mark.
-    public static void copy(InputStream in, OutputStream out) throws IOException {
-        var announced = readNonEmptyLine(in);
-        if (announced.startsWith(EOF_MARK_PREFIX) && announced.length() == EOF_MARK_PREFIX.length() + EOF_MARK_BYTES) {
-            copyUntilEofMark(in, announced.substring(EOF_MARK_PREFIX.length()).getBytes(US_ASCII), out);
-        } else if (announced.matches("\\$[0-9]{1,18}")) {
-            copy(in, Long.parseLong(announced.substring(1)), out);
+    public static void copySnapshot(InputStream in, OutputStream out) throws IOException {
+        var headerLine = readNonEmptyLine(in);
+        if (headerLine.startsWith(EOF_MARK_PREFIX)
+                && headerLine.length() == EOF_MARK_PREFIX.length() + EOF_MARK_BYTES) {
+            copyUntilEofMark(in, headerLine.substring(EOF_MARK_PREFIX.length()).getBytes(US_ASCII), out);
+        } else if (headerLine.matches("\\$[0-9]{1,18}")) {
+            copyExactly(in, Long.parseLong(headerLine.substring(1)), out);
         } else {
-            throw new IOException("the master did not send an RDB file but: " + announced);
+            throw new IOException("the master did not send an RDB file but: " + headerLine);
         }
     }
 
-    private static void copy(InputStream in, long length, OutputStream out) throws IOException {
-        var part = new byte[COPY_BUFFER_BYTES];
-        for (long left = length; left > 0; ) {
-            int read = in.read(part, 0, (int) Math.min(part.length, left));
-            if (read < 0) {
-                throw new EOFException("the master closed the connection " + left + " bytes before the file's end");
+    private static void copyExactly(InputStream in, long length, OutputStream out) throws IOException {
+        var buffer = new byte[COPY_BUFFER_BYTES];
+        for (long remainingBytes = length; remainingBytes > 0; ) {
+            int bytesRead = in.read(buffer, 0, (int) Math.min(buffer.length, remainingBytes));
+            if (bytesRead < 0) {
+                throw new EOFException(
+                        "the master closed the connection " + remainingBytes + " bytes before the file's end");
             }
-            out.write(part, 0, read);
-            left -= read;
+            out.write(buffer, 0, bytesRead);
+            remainingBytes -= bytesRead;
         }
     }
 
     /// Copies the file up to the mark. The last bytes are held back, because they may be the mark.
-    private static void copyUntilEofMark(InputStream in, byte[] mark, OutputStream out) throws IOException {
-        var part = new byte[EOF_MARK_BYTES + COPY_BUFFER_BYTES];
-        int held = 0;
-        while (held < EOF_MARK_BYTES || !Arrays.equals(part, held - EOF_MARK_BYTES, held, mark, 0, EOF_MARK_BYTES)) {
-            if (held > EOF_MARK_BYTES) {
-                out.write(part, 0, held - EOF_MARK_BYTES);
-                System.arraycopy(part, held - EOF_MARK_BYTES, part, 0, EOF_MARK_BYTES);
-                held = EOF_MARK_BYTES;
+    private static void copyUntilEofMark(InputStream in, byte[] eofMark, OutputStream out) throws IOException {
+        var buffer = new byte[EOF_MARK_BYTES + COPY_BUFFER_BYTES];
+        int bufferedBytes = 0;
+        while (bufferedBytes < EOF_MARK_BYTES
+                || !Arrays.equals(buffer, bufferedBytes - EOF_MARK_BYTES, bufferedBytes, eofMark, 0, EOF_MARK_BYTES)) {
+            if (bufferedBytes > EOF_MARK_BYTES) {
+                out.write(buffer, 0, bufferedBytes - EOF_MARK_BYTES);
+                System.arraycopy(buffer, bufferedBytes - EOF_MARK_BYTES, buffer, 0, EOF_MARK_BYTES);
+                bufferedBytes = EOF_MARK_BYTES;
             }
-            int read = in.read(part, held, part.length - held);
-            if (read < 0) {
+            int bytesRead = in.read(buffer, bufferedBytes, buffer.length - bufferedBytes);
+            if (bytesRead < 0) {
                 throw new EOFException("the master closed the connection before the file's end");
             }
-            held += read;
+            bufferedBytes += bytesRead;
         }
-        out.write(part, 0, held - EOF_MARK_BYTES);
+        out.write(buffer, 0, bufferedBytes - EOF_MARK_BYTES);
     }
 }

@@ -11,7 +11,7 @@ class HostAndPortTest {
         assertEquals("::1:7000", address.toString());
         assertEquals("[::1]:7000", address.displayText());
         assertEquals(address, HostAndPort.parse("::1:7000"));
-        assertEquals(address, HostAndPort.parseDisplayed("::1:7000"));
-        assertEquals(address, HostAndPort.parseDisplayed("[::1]:7000"));
+        assertEquals(address, HostAndPort.parseDisplayText("::1:7000"));
+        assertEquals(address, HostAndPort.parseDisplayText("[::1]:7000"));
     }
 }

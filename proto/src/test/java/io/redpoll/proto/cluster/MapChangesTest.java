@@ -31,7 +31,8 @@ class MapChangesTest {
             var after = randomMap(version);
             assertEquals(
                     after,
-                    MapChanges.apply(before, MapChanges.between(before, after).orElseThrow()));
+                    MapChanges.apply(
+                            before, MapChanges.computeDiff(before, after).orElseThrow()));
             before = after;
         }
     }
@@ -62,13 +63,13 @@ class MapChangesTest {
         var before = map.build();
         map.setVersion(2).removeNodes(500).getShardsBuilder(1).setEpoch(2);
         map.getShardsBuilder(998).setEpoch(2);
-        int bytes = MapChanges.between(before, map.build()).orElseThrow().getSerializedSize();
+        int bytes = MapChanges.computeDiff(before, map.build()).orElseThrow().getSerializedSize();
         assertTrue(bytes < 100, bytes + " bytes");
     }
 
     @Test
     void removalOfUsersRequiresAFullMap() {
-        assertEquals(Optional.empty(), MapChanges.between(randomMap(1), ClusterMap.getDefaultInstance()));
+        assertEquals(Optional.empty(), MapChanges.computeDiff(randomMap(1), ClusterMap.getDefaultInstance()));
     }
 
     @ParameterizedTest

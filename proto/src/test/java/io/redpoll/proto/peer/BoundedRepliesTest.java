@@ -21,7 +21,7 @@ class BoundedRepliesTest {
 
     @Test
     void callerGetsNoLongTextsAndNoUnknownFields() {
-        var reply = BoundedReplies.withTruncatedTexts(MigrationProgress.newBuilder()
+        var reply = BoundedReplies.withTruncatedStringFields(MigrationProgress.newBuilder()
                 .setState(MigrationProgress.State.ENDED)
                 .setMessage("why" + "x".repeat(1 << 20))
                 .setUnknownFields(UNKNOWN)
@@ -36,6 +36,6 @@ class BoundedRepliesTest {
     void clusterMapKeepsTheFieldsOfANewerVersion() {
         var map = ClusterMap.newBuilder().setUnknownFields(UNKNOWN).build();
 
-        assertSame(map, BoundedReplies.withTruncatedTexts(map));
+        assertSame(map, BoundedReplies.withTruncatedStringFields(map));
     }
 }

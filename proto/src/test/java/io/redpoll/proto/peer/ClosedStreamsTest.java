@@ -18,7 +18,7 @@ class ClosedStreamsTest {
     private static final int CALLS_THAT_FIT = 100;
 
     private final PeerMemory.Usage usage =
-            new PeerMemory(CALLS_THAT_FIT * PeerMemory.CALL_BYTES).openUsage(true, () -> {});
+            new PeerMemory(CALLS_THAT_FIT * PeerMemory.HEAP_BYTES_PER_CALL).registerConnection(true, () -> {});
     private final Http2ConnectionHandler http2 = new Http2ConnectionHandlerBuilder()
             .frameListener(new Http2FrameAdapter())
             .build();

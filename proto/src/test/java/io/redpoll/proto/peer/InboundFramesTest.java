@@ -39,7 +39,7 @@ class InboundFramesTest {
 
     @Test
     void readingYieldsToTasksAfterAFewServerFrames() {
-        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, true), new TaskForEachFrame());
         var received = Unpooled.buffer();
         for (int i = 0; i < 1_000; i++) {
@@ -49,7 +49,7 @@ class InboundFramesTest {
         receive(channel, received);
 
         assertEquals(1_000, frames);
-        assertEquals(InboundFrames.SERVER_FRAMES_PER_TURN_MAX, queuedTasksMax);
+        assertEquals(InboundFrames.OUTGOING_FRAMES_PER_YIELD, queuedTasksMax);
         assertTrue(channel.config().isAutoRead());
         channel.finishAndReleaseAll();
         usage.close();
@@ -58,7 +58,7 @@ class InboundFramesTest {
     /// A sentinel's health checks are such timers.
     @Test
     void timerDoesNotWaitForAFloodOfFrames() throws Exception {
-        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, true), new TaskForEachFrame());
         var received = Unpooled.buffer();
         for (int i = 0; i < 1_000; i++) {
@@ -68,16 +68,16 @@ class InboundFramesTest {
 
         receive(channel, received);
 
-        assertEquals(InboundFrames.SERVER_FRAMES_PER_TURN_MAX, framesAtTimer.get());
+        assertEquals(InboundFrames.OUTGOING_FRAMES_PER_YIELD, framesAtTimer.get());
         channel.finishAndReleaseAll();
         usage.close();
     }
 
     @Test
     void aQuietConnectionNeverStopsReading() {
-        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, true));
-        for (int i = 0; i < 2 * InboundFrames.SERVER_FRAMES_PER_TURN_MAX; i++) {
+        for (int i = 0; i < 2 * InboundFrames.OUTGOING_FRAMES_PER_YIELD; i++) {
             var frame = Unpooled.buffer()
                     .writeMedium(1)
                     .writeByte(DATA)
@@ -95,7 +95,7 @@ class InboundFramesTest {
 
     @Test
     void readingYieldsToTasksAfterAFewNewCalls() {
-        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
         var channel = new EmbeddedChannel(new InboundFrames(usage), new TaskForEachFrame());
         channel.writeInbound(Unpooled.copiedBuffer(PREFACE, US_ASCII));
         var received = Unpooled.buffer();
@@ -106,7 +106,7 @@ class InboundFramesTest {
         receive(channel, received);
 
         assertEquals(1 + 50, frames);
-        assertEquals(InboundFrames.CALLS_PER_TURN_MAX, queuedTasksMax);
+        assertEquals(InboundFrames.NEW_CALLS_PER_YIELD, queuedTasksMax);
         channel.finishAndReleaseAll();
         usage.close();
     }
@@ -114,7 +114,7 @@ class InboundFramesTest {
     /// The handshake never ends, so no write does.
     @Test
     void writesQueuedInTheTlsHandlerAreCharged() throws NoSuchAlgorithmException {
-        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
         var engine = SSLContext.getDefault().createSSLEngine();
         engine.setUseClientMode(false);
         var channel = new EmbeddedChannel(new SslHandler(engine), new InboundFrames(usage));
@@ -131,23 +131,23 @@ class InboundFramesTest {
 
     @Test
     void floodOfEmptyClientFramesIsReadInBatches() {
-        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
+        var usage = new PeerMemory(8 << 20).registerConnection(true, () -> {});
         var channel = new EmbeddedChannel(new InboundFrames(usage), new TaskForEachFrame());
         var received = Unpooled.buffer().writeBytes(PREFACE.getBytes(US_ASCII));
-        for (int i = 0; i < 5 * InboundFrames.CLIENT_FRAMES_PER_TURN_MAX; i++) {
+        for (int i = 0; i < 5 * InboundFrames.INCOMING_FRAMES_PER_YIELD; i++) {
             received.writeBytes(frame(DATA, 0, 1, new byte[0]));
         }
 
         receive(channel, received);
 
-        assertEquals(InboundFrames.CLIENT_FRAMES_PER_TURN_MAX, queuedTasksMax);
+        assertEquals(InboundFrames.INCOMING_FRAMES_PER_YIELD, queuedTasksMax);
         channel.finishAndReleaseAll();
         usage.close();
     }
 
     @Test
     void repliesToFramesAreChargedBeforeReadingYields() {
-        var usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+        var usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
         var replying = new SimpleChannelInboundHandler<ByteBuf>() {
             @Override
             protected void channelRead0(ChannelHandlerContext context, ByteBuf frame) {
@@ -170,7 +170,7 @@ class InboundFramesTest {
 
     @Test
     void largeFramesDoNotRaiseTheLimitOnSmallFrames() {
-        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
+        var usage = new PeerMemory(8 << 20).registerConnection(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, false));
         int large = 400;
         var received = Unpooled.buffer();
@@ -181,7 +181,7 @@ class InboundFramesTest {
         receive(channel, received);
 
         assertEquals(
-                large + InboundFrames.COPYABLE_FRAMES_MAX,
+                large + InboundFrames.HELD_COPYABLE_FRAMES_MAX,
                 channel.inboundMessages().size());
         channel.finishAndReleaseAll();
         usage.close();
@@ -189,7 +189,7 @@ class InboundFramesTest {
 
     @Test
     void pausedConnectionIsClosedAfterItsPeerHasLeft() {
-        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
+        var usage = new PeerMemory(8 << 20).registerConnection(true, () -> {});
         var socket = new ResettableSocket();
         var channel = new EmbeddedChannel(socket, new InboundFrames(usage));
         var received = Unpooled.buffer().writeBytes(PREFACE.getBytes(US_ASCII));
@@ -216,7 +216,7 @@ class InboundFramesTest {
 
     @Test
     void copyOfSmallFramesIsChargedUntilItsCancelledCallEnds() {
-        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
+        var usage = new PeerMemory(8 << 20).registerConnection(true, () -> {});
         var channel = new EmbeddedChannel(InboundFrames.forOutgoingConnection(usage, false), new GrpcBuffer());
         var received = Unpooled.buffer();
         for (int i = 0; i < 40; i++) {
@@ -237,7 +237,7 @@ class InboundFramesTest {
     @Test
     void closedConnectionIsChargedOnlyForFrameCopiesInUse() {
         var memory = new PeerMemory(1 << 20);
-        var usage = memory.openUsage(true, () -> {});
+        var usage = memory.registerConnection(true, () -> {});
         for (int i = 0; i < 100; i++) {
             usage.beginCall();
         }
@@ -256,10 +256,10 @@ class InboundFramesTest {
     @Test
     void queuesStayChargedAfterTheyHaveGrown() {
         long before = HeapBudget.PEERS.usedBytes();
-        var usage = new PeerMemory(8 << 20).openUsage(true, () -> {});
+        var usage = new PeerMemory(8 << 20).registerConnection(true, () -> {});
 
-        usage.charge(9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
-        usage.charge(-9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
+        usage.chargeAndEvictIfFull(9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
+        usage.chargeAndEvictIfFull(-9_000 * InboundFrames.BUFFER_OVERHEAD_BYTES, 0);
 
         assertTrue(HeapBudget.PEERS.usedBytes() - before > 9_000 * 3 * Integer.BYTES);
         usage.close();

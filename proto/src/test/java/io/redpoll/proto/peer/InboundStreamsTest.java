@@ -17,7 +17,7 @@ class InboundStreamsTest {
     private static final int PUSH_PROMISE = 5;
     private static final int GOAWAY = 7;
 
-    private final PeerMemory.Usage usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+    private final PeerMemory.Usage usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
     private final InboundStreams ofClient = new InboundStreams(usage, false);
 
     @AfterEach

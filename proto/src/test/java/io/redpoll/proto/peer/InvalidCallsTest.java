@@ -64,7 +64,7 @@ class InvalidCallsTest {
                 ServerSocketChannel.open().bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))) {
             socket.connect(listener.getLocalAddress());
             var channel = new NioSocketChannel(listener.accept());
-            loops.register(channel).addListener(_ -> server.accept(channel, _ -> null, true));
+            loops.register(channel).addListener(_ -> server.acceptUpgradedConnection(channel, _ -> null, true));
         }
         socket.setSoTimeout(WAIT_MS);
         socket.getInputStream().skipNBytes("+OK\r\n".length());

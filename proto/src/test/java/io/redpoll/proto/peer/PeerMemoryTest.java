@@ -91,15 +91,15 @@ class PeerMemoryTest {
     @Test
     void repliesWaitUntilAnEvictedConnectionIsClosed() {
         var limited = new PeerMemory(512 << 10);
-        var evicted = limited.openUsage(true, () -> {});
-        var other = limited.openUsage(true, () -> {});
+        var evicted = limited.registerConnection(true, () -> {});
+        var other = limited.registerConnection(true, () -> {});
 
-        evicted.charge(0, 5 << 20);
-        assertTrue(other.mustWaitForRoom());
+        evicted.chargeAndEvictIfFull(0, 5 << 20);
+        assertTrue(other.mustAwaitClosingConnections());
         assertTrue(other.mustDropReplies());
 
         evicted.close();
-        assertFalse(other.mustWaitForRoom());
+        assertFalse(other.mustAwaitClosingConnections());
         assertFalse(other.mustDropReplies());
     }
 
@@ -189,7 +189,7 @@ class PeerMemoryTest {
 
         send(Http2Frames.frame(Http2Frames.RST_STREAM, 0, 1, new byte[4]));
 
-        long withCall = usedBefore + PeerMemory.CONNECTION_BYTES + PeerMemory.CALL_BYTES;
+        long withCall = usedBefore + PeerMemory.HEAP_BYTES_PER_CONNECTION + PeerMemory.HEAP_BYTES_PER_CALL;
         Await.until("it is released", () -> HeapBudget.PEERS.usedBytes() < withCall);
     }
 
@@ -201,7 +201,7 @@ class PeerMemoryTest {
         channel.eventLoop().submit(() -> channel.close()).sync();
 
         assertFalse(channel.isOpen());
-        assertTrue(HeapBudget.PEERS.usedBytes() >= usedBefore + PeerMemory.CONNECTION_BYTES);
+        assertTrue(HeapBudget.PEERS.usedBytes() >= usedBefore + PeerMemory.HEAP_BYTES_PER_CONNECTION);
     }
 
     @Test
@@ -348,7 +348,7 @@ class PeerMemoryTest {
         try (var listener = ServerSocketChannel.open().bind(new InetSocketAddress(loopback, 0))) {
             sockets.add(new Socket(loopback, listener.socket().getLocalPort()));
             var channel = new NioSocketChannel(listener.accept());
-            loops.register(channel).addListener(registered -> server.accept(channel, user, true));
+            loops.register(channel).addListener(registered -> server.acceptUpgradedConnection(channel, user, true));
             assertEquals('+', sockets.getLast().getInputStream().read());
             send(frames.toBytes());
             return channel;

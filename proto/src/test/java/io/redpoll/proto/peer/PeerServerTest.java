@@ -40,7 +40,8 @@ class PeerServerTest {
                     return super.config();
                 }
             };
-            loops.register(channel).addListener(registered -> server.accept(channel, right -> null, true));
+            loops.register(channel)
+                    .addListener(registered -> server.acceptUpgradedConnection(channel, right -> null, true));
 
             assertEquals("+OK", client.read());
             assertEquals(Set.of(), otherThreads);

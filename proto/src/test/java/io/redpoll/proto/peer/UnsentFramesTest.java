@@ -30,7 +30,7 @@ class UnsentFramesTest {
     private static final int FRAMES = 10_000;
     private static final int LARGE_BYTES = 1 << 20;
 
-    private final PeerMemory.Usage usage = new PeerMemory(512 << 10).openUsage(true, () -> {});
+    private final PeerMemory.Usage usage = new PeerMemory(512 << 10).registerConnection(true, () -> {});
     private final Http2ConnectionHandler http2 = new Http2ConnectionHandlerBuilder()
             .server(false)
             .frameListener(new Http2FrameAdapter())

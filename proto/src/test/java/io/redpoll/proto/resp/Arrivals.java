@@ -36,7 +36,7 @@ final class Arrivals {
 
     @Nullable
     String error() {
-        return reader.error();
+        return reader.protocolError();
     }
 
     void arriveInPieces(String bytes, int pieceMax) {
@@ -85,7 +85,7 @@ final class Arrivals {
         var texts = new ArrayList<String>();
         for (int i = 0; i < requests.argumentCount(request); i++) {
             byte[] bytes = new Slice()
-                    .point(requests.address(request, i), requests.length(request, i))
+                    .point(requests.argumentAddress(request, i), requests.argumentLength(request, i))
                     .toBytes();
             texts.add(new String(bytes, StandardCharsets.ISO_8859_1));
         }

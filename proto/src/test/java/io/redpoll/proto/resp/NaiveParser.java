@@ -126,7 +126,7 @@ final class NaiveParser {
     private List<String> line() throws Incomplete, Wrong {
         int newline = input.indexOf('\n', at);
         if (newline < 0) {
-            if (input.length() - at > limits.inlineBytesMax()) {
+            if (input.length() - at > limits.inlineCommandBytesMax()) {
                 throw new Wrong("too big inline request");
             }
             throw new Incomplete();

@@ -18,14 +18,14 @@ class ReplyReaderTest {
 
     @Test
     void readWholeNeverReturnsATruncatedReply() {
-        assertThrows(EOFException.class, reader("$5|abc")::readWhole);
-        assertThrows(ProtocolException.class, reader("*1|".repeat(2_000))::readWhole);
+        assertThrows(EOFException.class, reader("$5|abc")::readWholeReply);
+        assertThrows(ProtocolException.class, reader("*1|".repeat(2_000))::readWholeReply);
     }
 
     @Test
     void readTextsRejectsTooManyElementsAndLongLines() {
-        assertThrows(ProtocolException.class, () -> reader("*3|:1|:2|:3|").readTexts(2, 10));
-        assertThrows(ProtocolException.class, () -> reader("+1234567890|").readTexts(2, 10));
+        assertThrows(ProtocolException.class, () -> reader("*3|:1|:2|:3|").readReplyAsStrings(2, 10));
+        assertThrows(ProtocolException.class, () -> reader("+1234567890|").readReplyAsStrings(2, 10));
     }
 
     @Test

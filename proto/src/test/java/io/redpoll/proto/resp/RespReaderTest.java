@@ -34,7 +34,7 @@ class RespReaderTest {
 
     private String argument(int request, int argument) {
         return new Slice()
-                .point(requests.address(request, argument), requests.length(request, argument))
+                .point(requests.argumentAddress(request, argument), requests.argumentLength(request, argument))
                 .toString();
     }
 
@@ -46,7 +46,7 @@ class RespReaderTest {
         assertEquals(input.address() + input.length(), next);
         assertEquals(1, requests.count());
         assertEquals(2, requests.argumentCount(0));
-        assertEquals(input.address() + 8, requests.address(0, 0));
+        assertEquals(input.address() + 8, requests.argumentAddress(0, 0));
         assertEquals(input.address(), requests.startAddress(0));
         assertEquals(next, requests.endAddress(0));
         assertEquals("GET", argument(0, 0));
@@ -126,7 +126,7 @@ class RespReaderTest {
         var reader = new RespReader(RespLimits.DEFAULT);
         int capacity = requests.argumentCapacity();
         assertEquals(input.address(), reader.read(input.address(), input.address() + input.length(), requests, 64));
-        assertNull(reader.error());
+        assertNull(reader.protocolError());
         assertEquals(capacity, requests.argumentCapacity());
     }
 
@@ -142,7 +142,7 @@ class RespReaderTest {
         for (int received = piece; received < input.length(); received += piece) {
             long next = reader.read(start, start + received, fresh, 64);
             assertEquals(start, next);
-            assertNull(reader.error());
+            assertNull(reader.protocolError());
             assertTrue(fresh.argumentCapacity() <= Math.max(capacity, piece / 6), "arguments are handed on once");
             // Overwrite the bytes that the reader must not read again: all except the last line, which may be
             // incomplete.
@@ -152,8 +152,8 @@ class RespReaderTest {
         assertEquals(start + input.length(), reader.read(start, start + input.length(), fresh, 64));
         assertEquals(5000, fresh.argumentCount(0));
         for (int i = 0; i < 5000; i++) {
-            assertEquals(8, fresh.length(0, i));
-            assertEquals(start + text.indexOf("argument", (i * 14) + 7), fresh.address(0, i));
+            assertEquals(8, fresh.argumentLength(0, i));
+            assertEquals(start + text.indexOf("argument", (i * 14) + 7), fresh.argumentAddress(0, i));
         }
     }
 
@@ -169,7 +169,7 @@ class RespReaderTest {
         }
         Memory.fill(start, input.length() - 1L, (byte) 'x');
         assertEquals(start + input.length(), reader.read(start, start + input.length(), requests, 64));
-        assertEquals(input.length() - 1, requests.length(0, 0));
+        assertEquals(input.length() - 1, requests.argumentLength(0, 0));
     }
 
     /// `-0` is invalid whatever follows, like any other number with a leading zero.
@@ -225,7 +225,7 @@ class RespReaderTest {
         var input = bytes("*1\r\n:1\r\n" + PING);
         var reader = new RespReader(RespLimits.DEFAULT);
         reader.read(input.address(), input.address() + input.length(), requests, 64);
-        assertNotNull(reader.error());
+        assertNotNull(reader.protocolError());
         assertEquals(input.address(), reader.read(input.address(), input.address() + 14, requests, 64));
         assertEquals(0, requests.count());
     }

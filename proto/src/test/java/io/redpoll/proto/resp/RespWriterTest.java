@@ -209,7 +209,7 @@ class RespWriterTest {
             }
         });
 
-        limited.append(Objects.requireNonNull(large.takeBuffer()));
+        limited.appendAndRelease(Objects.requireNonNull(large.takeBuffer()));
 
         assertEquals(RespWriter.INITIAL_BYTES, limited.capacity());
         limited.release();

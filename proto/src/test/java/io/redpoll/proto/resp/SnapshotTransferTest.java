@@ -23,7 +23,7 @@ class SnapshotTransferTest {
     void fileWithAnnouncedLengthIsReadToThatLength() throws IOException {
         var in = new ByteArrayInputStream("\n\n$5\r\nREDISrest".getBytes(US_ASCII));
         var out = new ByteArrayOutputStream();
-        SnapshotTransfer.copy(in, out);
+        SnapshotTransfer.copySnapshot(in, out);
         assertEquals("REDIS", out.toString(US_ASCII));
         assertEquals("rest", new String(in.readAllBytes(), US_ASCII));
     }
@@ -41,7 +41,7 @@ class SnapshotTransferTest {
             sent.writeBytes(file);
             sent.writeBytes(MARK.getBytes(US_ASCII));
             var out = new ByteArrayOutputStream();
-            SnapshotTransfer.copy(inParts(sent.toByteArray(), random), out);
+            SnapshotTransfer.copySnapshot(inParts(sent.toByteArray(), random), out);
             assertArrayEquals(file, out.toByteArray(), "seed " + seed);
         }
     }
@@ -68,6 +68,6 @@ class SnapshotTransferTest {
     }
 
     private static void copy(String sent) throws IOException {
-        SnapshotTransfer.copy(new ByteArrayInputStream(sent.getBytes(US_ASCII)), new ByteArrayOutputStream());
+        SnapshotTransfer.copySnapshot(new ByteArrayInputStream(sent.getBytes(US_ASCII)), new ByteArrayOutputStream());
     }
 }

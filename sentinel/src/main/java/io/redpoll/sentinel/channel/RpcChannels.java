@@ -352,7 +352,7 @@ public final class RpcChannels implements Probes, AutoCloseable {
                 : reply.toBuilder()
                         .setFailoverRefusal(
                                 refusal.substring(0, Math.min(refusal.length(), StateLimits.TEXT_LENGTH_MAX))
-                                        + ". Check " + logins.forShard(shard).sourceDirectives())
+                                        + ". Check " + logins.forShard(shard).configDirectiveNames())
                         .build();
     }
 

@@ -82,7 +82,7 @@ public final class ThrottledClient implements AutoCloseable {
 
     /// Waits for the next reply or message: the elements of an array, or a single text for any other reply.
     public List<String> readReply() throws IOException {
-        return client.replyReader().readTexts(REPLY_ELEMENTS_MAX, REPLY_BYTES_MAX);
+        return client.replyReader().readReplyAsStrings(REPLY_ELEMENTS_MAX, REPLY_BYTES_MAX);
     }
 
     @Override

@@ -171,7 +171,7 @@ public final class MapWatchers implements StateListener, AutoCloseable {
             }
             return updatesByFormerSerial.computeIfAbsent(
                     former.serialNumber,
-                    _ -> MapChanges.between(former.map, map)
+                    _ -> MapChanges.computeDiff(former.map, map)
                             .map(change ->
                                     MapUpdate.newBuilder().setChange(change).build())
                             .orElseGet(() -> updateFrom(null)));

@@ -120,7 +120,7 @@ public final class AutoRebalance implements AutoCloseable {
                 && replies.stream().noneMatch(SlotLoadsReply::getMigrating);
         var loads = history.addReports(reports, isQuiet);
         if (isQuiet) {
-            var plan = policy.planMoves(map.getShardsList(), loads.weights(), clock.nowNs());
+            var plan = policy.planMoves(map.getShardsList(), loads.computeSlotWeights(), clock.nowNs());
             moveOrAdvise(
                     mode,
                     map,

@@ -58,7 +58,7 @@ public record StateLimits(long heapBytes) {
     private static final int NODE_ENTRY_BYTES_MAX = 8 << 10;
 
     /// The request that promotes a node has the ids of its shard twice: as voters and in the terms of its lease.
-    private static final int SHARD_IDS_BYTES_MAX = ParsedSize.RETAINED_BYTES_MAX / 16 * 7;
+    private static final int SHARD_IDS_BYTES_MAX = ParsedSize.RETAINED_MESSAGE_BYTES_MAX / 16 * 7;
 
     /// The leader holds a request for each member, with entries or with a copy of the state.
     private static final int HEAP_BYTES_PER_MEMBER = 4 << 20;

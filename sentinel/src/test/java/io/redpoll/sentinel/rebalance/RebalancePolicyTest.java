@@ -52,7 +52,7 @@ class RebalancePolicyTest {
 
     private SlotPlan look() {
         nowNs += lookNs;
-        return policy.planMoves(shards(), loads.weights(), nowNs);
+        return policy.planMoves(shards(), loads.computeSlotWeights(), nowNs);
     }
 
     /// Runs the policy repeatedly, and applies its moves.
@@ -81,7 +81,7 @@ class RebalancePolicyTest {
 
     /// The largest difference between a shard and the mean.
     private double imbalance() {
-        var weights = loads.weights();
+        var weights = loads.computeSlotWeights();
         var sums = slots.stream()
                 .mapToDouble(
                         own -> own.stream().mapToLong(slot -> weights[slot]).sum())

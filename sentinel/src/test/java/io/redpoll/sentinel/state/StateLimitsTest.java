@@ -84,7 +84,7 @@ class StateLimitsTest {
         request.getLeaseTermsBuilder().addAllSuccessors(ids);
 
         assertTrue(replicas > 0);
-        assertTrue(ParsedSize.of(request.build()) <= ParsedSize.RETAINED_BYTES_MAX);
+        assertTrue(ParsedSize.of(request.build()) <= ParsedSize.RETAINED_MESSAGE_BYTES_MAX);
     }
 
     /// Adds a master whose replicas have long ids, unless the limits refuse it.

@@ -393,7 +393,7 @@ final class PsyncLink implements MasterLink {
         try (var file = redisMasters.disk().openForAppend(path);
                 var out = new BufferedOutputStream(
                         withSyncByteCounting(Channels.newOutputStream(file)), READ_BUFFER_BYTES)) {
-            SnapshotTransfer.copy(connection.in(), out);
+            SnapshotTransfer.copySnapshot(connection.in(), out);
         }
     }
 

@@ -316,13 +316,13 @@ public final class GrpcLink implements MasterLink, FeedReceiver.Transport {
             // Operators search the log for these words.
             var reason = (PeerErrors.isAccessDenied(failure) ? "Unable to AUTH to MASTER: " : "")
                     + PeerErrors.describe(failure);
-            if (PeerErrors.isNotRedpoll(failure)
+            if (PeerErrors.isPeerNotRedpoll(failure)
                     && receiver.isMasterSetByOperator()
                     && !data.servingState().isClusterEnabled()) {
                 receiver.disconnect();
                 onMasterNeedsPsync.accept(GrpcLink.this);
             } else if (requestStream == null && PeerErrors.isMethodNotOffered(failure)) {
-                openStream(peerChannels.builderForMasterData(master.host(), master.port()));
+                openStream(peerChannels.builderForBulkTransfer(master.host(), master.port()));
             } else if (PeerErrors.isMisconfigured(failure)) {
                 receiver.warnAndReconnectLater(reason);
             } else {

@@ -44,7 +44,7 @@ final class RecordCheck {
             }
         } finally {
             reader.reset();
-            requests.shrink();
+            requests.clearAndShrinkIfLarge();
         }
     }
 
@@ -67,7 +67,7 @@ final class RecordCheck {
     }
 
     private Slice argument(int index) {
-        return argumentSlice.point(requests.address(0, index), requests.length(0, index));
+        return argumentSlice.point(requests.argumentAddress(0, index), requests.argumentLength(0, index));
     }
 
     private void requireValidDatabase(long database) {
