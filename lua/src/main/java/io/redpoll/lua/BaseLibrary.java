@@ -8,11 +8,11 @@ import org.jspecify.annotations.Nullable;
 public final class BaseLibrary {
     /// What `collectgarbage` returns for "setpause" and "setstepmul". The reference implementation returns the previous
     /// setting.
-    private static final double REPORTED_GC_SETTING = 200;
+    private static final double REPORTED_GC_PAUSE_AND_STEPMUL = 200;
     private static final double BYTES_PER_KILOBYTE = 1024;
 
     /// The buffer of `load` doubles as it grows, and is copied at the end.
-    private static final long LOAD_BUFFER_MEMORY_FACTOR = 3;
+    private static final long HEAP_BYTES_PER_LOADED_BYTE = 3;
 
     private BaseLibrary() {}
 
@@ -72,32 +72,32 @@ public final class BaseLibrary {
             case "stop", "restart", "collect" -> call.push(0);
             case "count" -> call.push(usedKilobytes(call));
             case "step" -> call.push(false);
-            case "setpause", "setstepmul" -> call.push(REPORTED_GC_SETTING);
+            case "setpause", "setstepmul" -> call.push(REPORTED_GC_PAUSE_AND_STEPMUL);
             default -> throw call.argumentError(1, "invalid option '" + option + "'");
         }
     }
 
     private static void error(HostCall call) {
-        int level = call.int32Argument(2, 1);
+        int stackLevel = call.int32Argument(2, 1);
         var value = call.at(1);
         var text = LuaNumbers.asString(value);
-        if (text == null || level <= 0) {
+        if (text == null || stackLevel <= 0) {
             throw new LuaError(value);
         }
         call.run().charge(text.length());
-        throw new LuaError(LuaText.concat(LuaString.of(call.coroutine().sourcePosition(level)), text));
+        throw new LuaError(LuaText.concat(LuaString.of(call.coroutine().sourcePosition(stackLevel)), text));
     }
 
     private static void getMetatable(HostCall call) {
         var metatable = call.run().metatableOf(call.requireArgument(1));
-        var shown = Metamethod.METATABLE.handlerIn(metatable);
-        call.push(shown == null ? metatable : shown);
+        var metatableField = Metamethod.METATABLE.handlerIn(metatable);
+        call.push(metatableField == null ? metatable : metatableField);
     }
 
     private static void setMetatable(HostCall call) {
         var metatable = call.at(2);
         var table = call.table(1);
-        if (call.isAbsent(2) || !(metatable == null || metatable instanceof LuaTable)) {
+        if (call.isArgumentAbsent(2) || !(metatable == null || metatable instanceof LuaTable)) {
             throw call.argumentError(2, "nil or table expected");
         }
         if (Metamethod.METATABLE.handlerIn(table.metatable) != null) {
@@ -143,16 +143,16 @@ public final class BaseLibrary {
     }
 
     private static void select(HostCall call) {
-        int count = call.count();
+        int argumentCount = call.argumentCount();
         if (call.at(1) instanceof LuaString text && text.length() > 0 && text.byteAt(0) == '#') {
-            call.push(count - 1);
+            call.push(argumentCount - 1);
             return;
         }
         int index = call.int32Argument(1);
         if (index < 0) {
-            index = count + index;
-        } else if (index > count) {
-            index = count;
+            index = argumentCount + index;
+        } else if (index > argumentCount) {
+            index = argumentCount;
         }
         if (index < 1) {
             throw call.argumentError(1, "index out of range");
@@ -177,7 +177,7 @@ public final class BaseLibrary {
         var value = call.requireArgument(1);
         var handler = Metamethod.TOSTRING.handlerFor(call.run(), value);
         if (handler != null) {
-            call.push(LuaCalls.callBack(call, handler, value));
+            call.push(LuaCalls.callFromHost(call, handler, value));
         } else if (value instanceof LuaString) {
             call.push(value);
         } else {
@@ -187,18 +187,18 @@ public final class BaseLibrary {
 
     private static void unpack(HostCall call) {
         var table = call.table(1);
-        int from = call.int32Argument(2, 1);
-        int to = call.at(3) == null ? table.length() : call.int32Argument(3);
-        if (from > to) {
+        int firstIndex = call.int32Argument(2, 1);
+        int lastIndex = call.at(3) == null ? table.length() : call.int32Argument(3);
+        if (firstIndex > lastIndex) {
             return;
         }
-        int count = to - from + 1;
+        int count = lastIndex - firstIndex + 1;
         if (count <= 0 || !call.tryReserveResults(count)) {
             throw call.error("too many results to unpack");
         }
         for (int i = 0; i < count; i++) {
             call.run().checkpoint();
-            call.push(table.get(from + i));
+            call.push(table.get(firstIndex + i));
         }
     }
 
@@ -208,7 +208,7 @@ public final class BaseLibrary {
     }
 
     private static void load(HostCall call) {
-        var name = call.stringArgument(2, LuaString.of("=(load)"));
+        var chunkName = call.stringArgument(2, LuaString.of("=(load)"));
         var reader = call.functionArgument(1);
         var run = call.run();
         var savedState = new ProtectedCallState(run, call.coroutine().top);
@@ -221,41 +221,43 @@ public final class BaseLibrary {
             call.push(run.chargeError(error).value());
             return;
         }
-        compile(call, source, name);
+        compile(call, source, chunkName);
     }
 
     /// Joins the strings that a function returns, until one is nil or empty.
     private static LuaString readChunk(HostCall call, LuaFunction reader) {
         var run = call.run();
-        var text = new ByteArrayOutputStream();
+        var sourceBuffer = new ByteArrayOutputStream();
         while (true) {
-            var piece = LuaCalls.callBack(call, reader);
+            var piece = LuaCalls.callFromHost(call, reader);
             if (piece != null && LuaNumbers.asString(piece) == null) {
                 throw call.error("reader function must return a string");
             }
-            var bytes = LuaNumbers.asString(piece);
-            if (bytes == null || bytes.length() == 0) {
-                run.holdBytes(-(LOAD_BUFFER_MEMORY_FACTOR - 1) * text.size()); // the result is compiled next
-                return LuaString.wrap(text.toByteArray());
+            var pieceText = LuaNumbers.asString(piece);
+            if (pieceText == null || pieceText.length() == 0) {
+                run.adjustHostHeldBytes(
+                        -(HEAP_BYTES_PER_LOADED_BYTE - 1) * sourceBuffer.size()); // the result is compiled next
+                return LuaString.wrap(sourceBuffer.toByteArray());
             }
-            run.chargeAndHold(LOAD_BUFFER_MEMORY_FACTOR * bytes.length());
-            text.writeBytes(bytes.bytes());
+            run.chargeAndHold(HEAP_BYTES_PER_LOADED_BYTE * pieceText.length());
+            sourceBuffer.writeBytes(pieceText.bytes());
         }
     }
 
-    private static void compile(HostCall call, LuaString source, LuaString name) {
+    private static void compile(HostCall call, LuaString source, LuaString chunkName) {
         var run = call.run();
         long expectedBytes = LuaCode.heapBytesForCompiling(source);
         run.charge(expectedBytes);
-        CompilerMemoryCheck check = (bytes, newBytes) -> {
+        CompilerMemoryCheck memoryCheck = (bytes, newBytes) -> {
             if (bytes > expectedBytes) {
-                run.holdBytes(bytes - newBytes);
+                run.adjustHostHeldBytes(bytes - newBytes);
                 run.charge(newBytes);
-                run.holdBytes(newBytes - bytes);
+                run.adjustHostHeldBytes(newBytes - bytes);
             }
         };
         try {
-            call.push(LuaCode.compile(source, name, run.javaCallDepth, check).load(run));
+            call.push(LuaCode.compile(source, chunkName, run.javaCallDepth, memoryCheck)
+                    .createMainClosure(run));
         } catch (LuaSyntaxError error) {
             call.push(null);
             call.push(error.text());
@@ -265,10 +267,10 @@ public final class BaseLibrary {
     /// A variant of `pcall` for Redis's error tables: if an error is a table whose `err` is a string, that string
     /// becomes the error; for any other table, `err` becomes a third result.
     public static HostFunction pcallForErrorReplies() {
-        var err = LuaString.of("err");
+        var errKey = LuaString.of("err");
         return new HostFunction(call -> {
             if (!callProtected(call) && call.coroutine().stack[call.base()] instanceof LuaTable table) {
-                var text = table.get(err);
+                var text = table.get(errKey);
                 if (LuaNumbers.asString(text) != null) {
                     call.coroutine().top--;
                 }
@@ -286,19 +288,19 @@ public final class BaseLibrary {
         call.requireArgument(1);
         var run = call.run();
         var coroutine = call.coroutine();
-        int at = call.base();
-        var savedState = new ProtectedCallState(run, at);
+        int functionIndex = call.base();
+        var savedState = new ProtectedCallState(run, functionIndex);
         boolean succeeded = true;
         try {
-            Interpreter.call(run, coroutine, at, Interpreter.ALL_RESULTS);
+            Interpreter.call(run, coroutine, functionIndex, Interpreter.ALL_RESULTS);
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = savedState.toLuaError(failure).value();
+            var errorValue = savedState.toLuaError(failure).value();
             savedState.restore();
-            coroutine.push(value);
+            coroutine.push(errorValue);
             succeeded = false;
         }
-        coroutine.stack[at - 1] = succeeded;
-        call.setResultsFrom(at - 1);
+        coroutine.stack[functionIndex - 1] = succeeded;
+        call.setResultsFrom(functionIndex - 1);
         return succeeded;
     }
 
@@ -306,39 +308,39 @@ public final class BaseLibrary {
         var handler = call.requireArgument(2);
         var run = call.run();
         var coroutine = call.coroutine();
-        int at = call.base();
-        var savedState = new ProtectedCallState(run, at + 2);
-        coroutine.top = at + 2;
+        int firstArgumentIndex = call.base();
+        var savedState = new ProtectedCallState(run, firstArgumentIndex + 2);
+        coroutine.top = firstArgumentIndex + 2;
         coroutine.push(call.at(1));
         boolean succeeded = true;
         try {
-            Interpreter.call(run, coroutine, at + 2, Interpreter.ALL_RESULTS);
+            Interpreter.call(run, coroutine, firstArgumentIndex + 2, Interpreter.ALL_RESULTS);
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = callErrorHandler(run, savedState.toLuaError(failure), handler);
+            var errorValue = callErrorHandler(run, savedState.toLuaError(failure), handler);
             savedState.restore();
-            coroutine.push(value);
+            coroutine.push(errorValue);
             succeeded = false;
         }
-        coroutine.stack[at + 1] = succeeded;
-        call.setResultsFrom(at + 1);
+        coroutine.stack[firstArgumentIndex + 1] = succeeded;
+        call.setResultsFrom(firstArgumentIndex + 1);
     }
 
     /// Calls the error handler while the call stack of the error still exists. If the handler itself raises an error,
     /// it is called again with that error.
     private static @Nullable Object callErrorHandler(LuaRun run, LuaError error, @Nullable Object handler) {
-        var last = error;
-        while (last.invokesErrorHandler()) {
+        var latestError = error;
+        while (latestError.invokesErrorHandler()) {
             if (!(handler instanceof LuaFunction)) {
                 return LuaError.ofHandlerFailure().value();
             }
             try {
-                return Operations.callHandler(run, handler, last.value());
+                return Operations.callHandler(run, handler, latestError.value());
             } catch (LuaError another) {
-                last = run.chargeError(another);
+                latestError = run.chargeError(another);
             } catch (StackOverflowError _) {
                 return LuaError.ofHandlerFailure().value();
             }
         }
-        return last.value();
+        return latestError.value();
     }
 }

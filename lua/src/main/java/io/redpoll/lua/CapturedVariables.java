@@ -49,15 +49,15 @@ public final class CapturedVariables {
         OptionalLong of(List<LuaFunction> functions) {
             functions.forEach(this::add);
             while (!pendingObjects.isEmpty() && !hasTooManyObjects()) {
-                var next = pendingObjects.remove();
-                mix(System.identityHashCode(next));
-                if (next instanceof LuaClosure closure) {
+                var object = pendingObjects.remove();
+                mix(System.identityHashCode(object));
+                if (object instanceof LuaClosure closure) {
                     for (var upvalue : closure.upvalues) {
                         add(upvalue.get());
                     }
-                } else if (next instanceof LuaTable table) {
+                } else if (object instanceof LuaTable table) {
                     add(table.metatable);
-                    for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
+                    for (int slot = table.nextOccupiedSlot(-1); slot >= 0; slot = table.nextOccupiedSlot(slot)) {
                         add(table.keyAt(slot));
                         add(table.valueAt(slot));
                     }

@@ -11,16 +11,16 @@ final class CodeBuffer {
     static final int NO_JUMP = -1;
 
     private final Lexer lexer;
-    private int[] code = new int[32];
-    private int[] lines = new int[32];
+    private int[] instructions = new int[32];
+    private int[] sourceLinesByPc = new int[32];
 
     /// For the first jump of each list, the index of the last one.
     private int[] lastJumpOfList = new int[32];
 
     private int pc;
-    private int lastJumpTarget = -1;
+    private int lastJumpTargetPc = -1;
     /// The list of jumps whose target is the next instruction.
-    private int pendingJumps = NO_JUMP;
+    private int jumpsToNextInstruction = NO_JUMP;
 
     /// @param lexer provides the line of each instruction
     CodeBuffer(Lexer lexer) {
@@ -33,17 +33,17 @@ final class CodeBuffer {
     }
 
     /// The instructions so far, and the line of each.
-    int[] copyCode() {
-        return Arrays.copyOf(code, pc);
+    int[] copyInstructions() {
+        return Arrays.copyOf(instructions, pc);
     }
 
-    int[] copyLines() {
-        return Arrays.copyOf(lines, pc);
+    int[] copySourceLines() {
+        return Arrays.copyOf(sourceLinesByPc, pc);
     }
 
     /// Whether the next instruction may be merged with the previous one, because no jump leads between them.
     boolean mayMergeWithPrevious() {
-        return pc > lastJumpTarget;
+        return pc > lastJumpTargetPc;
     }
 
     void removeLast() {
@@ -55,132 +55,133 @@ final class CodeBuffer {
     }
 
     private int emit(int instruction, int line) throws LuaSyntaxError {
-        patchJumpsWithValues(pendingJumps, pc, Op.NO_REGISTER, pc);
-        pendingJumps = NO_JUMP;
-        if (pc == code.length) {
+        patchJumpsWithValues(jumpsToNextInstruction, pc, Op.NO_REGISTER, pc);
+        jumpsToNextInstruction = NO_JUMP;
+        if (pc == instructions.length) {
             lexer.chargeMemory(4L * Integer.BYTES * pc); // three arrays double, and one exists twice meanwhile
-            code = Arrays.copyOf(code, pc * 2);
-            lines = Arrays.copyOf(lines, pc * 2);
+            instructions = Arrays.copyOf(instructions, pc * 2);
+            sourceLinesByPc = Arrays.copyOf(sourceLinesByPc, pc * 2);
             lastJumpOfList = Arrays.copyOf(lastJumpOfList, pc * 2);
         }
-        code[pc] = instruction;
-        lines[pc] = line;
+        instructions[pc] = instruction;
+        sourceLinesByPc[pc] = line;
         lastJumpOfList[pc] = pc;
         return pc++;
     }
 
     void setLastLine(int line) {
-        lines[pc - 1] = line;
+        sourceLinesByPc[pc - 1] = line;
     }
 
     int instructionAt(int index) {
-        return code[index];
+        return instructions[index];
     }
 
     void set(int index, int instruction) {
-        code[index] = instruction;
+        instructions[index] = instruction;
     }
 
     /// Adds a jump to an unknown target.
     int emitJump() throws LuaSyntaxError {
-        int pending = pendingJumps;
-        pendingJumps = NO_JUMP;
+        int pendingJumpList = jumpsToNextInstruction;
+        jumpsToNextInstruction = NO_JUMP;
         int newJump = emit(Op.withJumpOffset(Op.JMP, NO_JUMP));
-        return joinJumpLists(newJump, pending);
+        return joinJumpLists(newJump, pendingJumpList);
     }
 
-    int emitConditionalJump(int operation, int a, int b, int c) throws LuaSyntaxError {
-        emit(Op.encodeAbc(operation, a, b, c));
+    int emitConditionalJump(int opcode, int operandA, int operandB, int operandC) throws LuaSyntaxError {
+        emit(Op.encodeAbc(opcode, operandA, operandB, operandC));
         return emitJump();
     }
 
     /// Makes the next instruction a target, so that it is not merged with the previous one.
     int markJumpTarget() {
-        lastJumpTarget = pc;
+        lastJumpTargetPc = pc;
         return pc;
     }
 
-    private void setJumpTarget(int jump, int target) throws LuaSyntaxError {
-        int offset = target - (jump + 1);
-        if (Math.abs(offset) > Op.JUMP_MAX) {
+    private void setJumpTarget(int jumpPc, int targetPc) throws LuaSyntaxError {
+        int offset = targetPc - (jumpPc + 1);
+        if (Math.abs(offset) > Op.JUMP_OFFSET_MAX) {
             throw lexer.error("control structure too long");
         }
-        code[jump] = Op.withJumpOffset(code[jump], offset);
+        instructions[jumpPc] = Op.withJumpOffset(instructions[jumpPc], offset);
     }
 
-    private int nextJump(int jump) {
-        int offset = Op.jumpOffset(code[jump]);
-        return offset == NO_JUMP ? NO_JUMP : jump + 1 + offset;
+    private int nextJumpInList(int jumpPc) {
+        int offset = Op.jumpOffset(instructions[jumpPc]);
+        return offset == NO_JUMP ? NO_JUMP : jumpPc + 1 + offset;
     }
 
     /// The index of the instruction that controls a jump: the test before the jump if there is one, otherwise the jump
     /// itself.
-    int jumpControlPc(int jump) {
-        return jump >= 1 && Op.isTest(Op.opcodeOf(code[jump - 1])) ? jump - 1 : jump;
+    int jumpControlPc(int jumpPc) {
+        return jumpPc >= 1 && Op.isTest(Op.opcodeOf(instructions[jumpPc - 1])) ? jumpPc - 1 : jumpPc;
     }
 
     /// Whether any jump in the list produces no value, because its test is not a TESTSET.
     boolean hasJumpWithoutValue(int jumpList) {
-        for (int jump = jumpList; jump != NO_JUMP; jump = nextJump(jump)) {
-            if (Op.opcodeOf(code[jumpControlPc(jump)]) != Op.TESTSET) {
+        for (int jump = jumpList; jump != NO_JUMP; jump = nextJumpInList(jump)) {
+            if (Op.opcodeOf(instructions[jumpControlPc(jump)]) != Op.TESTSET) {
                 return true;
             }
         }
         return false;
     }
 
-    private boolean tryPatchTestSetRegister(int jump, int register) {
-        int at = jumpControlPc(jump);
-        int instruction = code[at];
+    private boolean tryPatchTestSetRegister(int jumpPc, int register) {
+        int controlPc = jumpControlPc(jumpPc);
+        int instruction = instructions[controlPc];
         if (Op.opcodeOf(instruction) != Op.TESTSET) {
             return false;
         }
-        code[at] = register != Op.NO_REGISTER && register != Op.b(instruction)
-                ? Op.withA(instruction, register)
-                : Op.encodeAbc(Op.TEST, Op.b(instruction), 0, Op.c(instruction));
+        instructions[controlPc] = register != Op.NO_REGISTER && register != Op.operandB(instruction)
+                ? Op.withOperandA(instruction, register)
+                : Op.encodeAbc(Op.TEST, Op.operandB(instruction), 0, Op.operandC(instruction));
         return true;
     }
 
     void removeJumpValues(int jumpList) {
-        for (int jump = jumpList; jump != NO_JUMP; jump = nextJump(jump)) {
+        for (int jump = jumpList; jump != NO_JUMP; jump = nextJumpInList(jump)) {
             tryPatchTestSetRegister(jump, Op.NO_REGISTER);
         }
     }
 
     /// Sets the targets of the jumps in a list. Jumps that produce a value store it in `register` and go to
-    /// `withValue`; the others go to `withoutValue`.
-    void patchJumpsWithValues(int list, int withValue, int register, int withoutValue) throws LuaSyntaxError {
-        int jump = list;
-        while (jump != NO_JUMP) {
-            int next = nextJump(jump);
-            setJumpTarget(jump, tryPatchTestSetRegister(jump, register) ? withValue : withoutValue);
-            jump = next;
+    /// `targetPcWithValue`; the others go to `targetPcWithoutValue`.
+    void patchJumpsWithValues(int jumpList, int targetPcWithValue, int register, int targetPcWithoutValue)
+            throws LuaSyntaxError {
+        int jumpPc = jumpList;
+        while (jumpPc != NO_JUMP) {
+            int nextJumpPc = nextJumpInList(jumpPc);
+            setJumpTarget(jumpPc, tryPatchTestSetRegister(jumpPc, register) ? targetPcWithValue : targetPcWithoutValue);
+            jumpPc = nextJumpPc;
         }
     }
 
-    void patchJumps(int list, int target) throws LuaSyntaxError {
-        if (target == pc) {
-            patchToHere(list);
+    void patchJumps(int jumpList, int targetPc) throws LuaSyntaxError {
+        if (targetPc == pc) {
+            patchJumpsToNextInstruction(jumpList);
         } else {
-            patchJumpsWithValues(list, target, Op.NO_REGISTER, target);
+            patchJumpsWithValues(jumpList, targetPc, Op.NO_REGISTER, targetPc);
         }
     }
 
-    void patchToHere(int jumpList) throws LuaSyntaxError {
+    void patchJumpsToNextInstruction(int jumpList) throws LuaSyntaxError {
         markJumpTarget();
-        pendingJumps = joinJumpLists(pendingJumps, jumpList);
+        jumpsToNextInstruction = joinJumpLists(jumpsToNextInstruction, jumpList);
     }
 
     /// Joins two lists.
-    int joinJumpLists(int first, int second) throws LuaSyntaxError {
-        if (second == NO_JUMP) {
-            return first;
+    int joinJumpLists(int firstList, int secondList) throws LuaSyntaxError {
+        if (secondList == NO_JUMP) {
+            return firstList;
         }
-        if (first == NO_JUMP) {
-            return second;
+        if (firstList == NO_JUMP) {
+            return secondList;
         }
-        setJumpTarget(lastJumpOfList[first], second);
-        lastJumpOfList[first] = lastJumpOfList[second];
-        return first;
+        setJumpTarget(lastJumpOfList[firstList], secondList);
+        lastJumpOfList[firstList] = lastJumpOfList[secondList];
+        return firstList;
     }
 }

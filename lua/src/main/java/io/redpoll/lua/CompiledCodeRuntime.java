@@ -12,37 +12,38 @@ final class CompiledCodeRuntime {
         return value == null && globals.metatable != null ? Operations.index(run, globals, key, -1) : value;
     }
 
-    static @Nullable Object field(LuaRun run, @Nullable Object container, LuaString key, int register) {
+    static @Nullable Object field(LuaRun run, @Nullable Object container, LuaString key, int containerRegister) {
         if (container instanceof LuaTable table) {
             var value = table.get(key);
             if (value != null || table.metatable == null) {
                 return value;
             }
         }
-        return Operations.index(run, container, key, register);
+        return Operations.index(run, container, key, containerRegister);
     }
 
-    static @Nullable Object element(LuaRun run, @Nullable Object container, double key, int register) {
+    static @Nullable Object element(LuaRun run, @Nullable Object container, double key, int containerRegister) {
         if (container instanceof LuaTable table) {
             var value = table.get(key);
             if (value != null || table.metatable == null) {
                 return value;
             }
         }
-        return Operations.index(run, container, key, register);
+        return Operations.index(run, container, key, containerRegister);
     }
 
-    static @Nullable Object index(LuaRun run, @Nullable Object container, @Nullable Object key, int register) {
+    static @Nullable Object index(LuaRun run, @Nullable Object container, @Nullable Object key, int containerRegister) {
         if (container instanceof LuaTable table) {
             var value = table.get(key);
             if (value != null || table.metatable == null) {
                 return value;
             }
         }
-        return Operations.index(run, container, key, register);
+        return Operations.index(run, container, key, containerRegister);
     }
 
-    static void setElement(LuaRun run, @Nullable Object container, double key, @Nullable Object value, int register) {
+    static void setElement(
+            LuaRun run, @Nullable Object container, double key, @Nullable Object value, int containerRegister) {
         if (container instanceof LuaTable table && table.metatable == null) {
             int index = (int) key;
             if (index == key) {
@@ -50,50 +51,68 @@ final class CompiledCodeRuntime {
                 return;
             }
         }
-        Operations.setIndex(run, container, key, value, register);
+        Operations.setIndex(run, container, key, value, containerRegister);
     }
 
     static void setIndex(
-            LuaRun run, @Nullable Object container, @Nullable Object key, @Nullable Object value, int register) {
+            LuaRun run,
+            @Nullable Object container,
+            @Nullable Object key,
+            @Nullable Object value,
+            int containerRegister) {
         if (container instanceof LuaTable table && table.metatable == null) {
             table.put(run, key, value);
         } else {
-            Operations.setIndex(run, container, key, value, register);
+            Operations.setIndex(run, container, key, value, containerRegister);
         }
     }
 
-    /// `registers` packs the registers of both operands: B in the high half, C in the low half.
-    static @Nullable Object add(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x + y : slowArithmetic(run, Op.ADD, a, b, registers);
+    /// `packedOperandRegisters` packs the registers of both operands: B in the high half, C in the low half.
+    static @Nullable Object add(LuaRun run, @Nullable Object left, @Nullable Object right, int packedOperandRegisters) {
+        return left instanceof Double x && right instanceof Double y
+                ? x + y
+                : slowArithmetic(run, Op.ADD, left, right, packedOperandRegisters);
     }
 
-    static @Nullable Object subtract(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x - y : slowArithmetic(run, Op.SUB, a, b, registers);
+    static @Nullable Object subtract(
+            LuaRun run, @Nullable Object left, @Nullable Object right, int packedOperandRegisters) {
+        return left instanceof Double x && right instanceof Double y
+                ? x - y
+                : slowArithmetic(run, Op.SUB, left, right, packedOperandRegisters);
     }
 
-    static @Nullable Object multiply(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x * y : slowArithmetic(run, Op.MUL, a, b, registers);
+    static @Nullable Object multiply(
+            LuaRun run, @Nullable Object left, @Nullable Object right, int packedOperandRegisters) {
+        return left instanceof Double x && right instanceof Double y
+                ? x * y
+                : slowArithmetic(run, Op.MUL, left, right, packedOperandRegisters);
     }
 
-    static @Nullable Object divide(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y ? x / y : slowArithmetic(run, Op.DIV, a, b, registers);
+    static @Nullable Object divide(
+            LuaRun run, @Nullable Object left, @Nullable Object right, int packedOperandRegisters) {
+        return left instanceof Double x && right instanceof Double y
+                ? x / y
+                : slowArithmetic(run, Op.DIV, left, right, packedOperandRegisters);
     }
 
-    static @Nullable Object modulo(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y
+    static @Nullable Object modulo(
+            LuaRun run, @Nullable Object left, @Nullable Object right, int packedOperandRegisters) {
+        return left instanceof Double x && right instanceof Double y
                 ? (Object) Arithmetic.modulo(x, y)
-                : slowArithmetic(run, Op.MOD, a, b, registers);
+                : slowArithmetic(run, Op.MOD, left, right, packedOperandRegisters);
     }
 
-    static @Nullable Object power(LuaRun run, @Nullable Object a, @Nullable Object b, int registers) {
-        return a instanceof Double x && b instanceof Double y
+    static @Nullable Object power(
+            LuaRun run, @Nullable Object base, @Nullable Object exponent, int packedOperandRegisters) {
+        return base instanceof Double x && exponent instanceof Double y
                 ? (Object) Arithmetic.power(x, y)
-                : slowArithmetic(run, Op.POW, a, b, registers);
+                : slowArithmetic(run, Op.POW, base, exponent, packedOperandRegisters);
     }
 
     private static @Nullable Object slowArithmetic(
-            LuaRun run, int operation, @Nullable Object a, @Nullable Object b, int registers) {
-        return Operations.arithmetic(run, operation, a, b, registers >> 16, (short) registers);
+            LuaRun run, int opcode, @Nullable Object left, @Nullable Object right, int packedOperandRegisters) {
+        return Operations.arithmetic(
+                run, opcode, left, right, packedOperandRegisters >> 16, (short) packedOperandRegisters);
     }
 
     static @Nullable Object negate(LuaRun run, @Nullable Object value, int register) {
@@ -107,7 +126,7 @@ final class CompiledCodeRuntime {
         return value != null && value != Boolean.FALSE;
     }
 
-    static LuaTable table(LuaRun run, int packedArray, int packedHash) {
-        return new LuaTable(run, Op.unpackSize(packedArray), Op.unpackSize(packedHash));
+    static LuaTable table(LuaRun run, int packedArraySize, int packedHashSize) {
+        return new LuaTable(run, Op.unpackTableSize(packedArraySize), Op.unpackTableSize(packedHashSize));
     }
 }

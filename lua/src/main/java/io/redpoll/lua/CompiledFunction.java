@@ -6,7 +6,7 @@ package io.redpoll.lua;
 /// numbers, which are Java variables. So all strings and tables are in the stack, and the [Interpreter] can continue a
 /// call at any time.
 abstract class CompiledFunction {
-    /// See [LuaCode#pauseCompiledFunctions].
+    /// See [LuaCode#setCompiledFunctionsPaused].
     static volatile boolean isPaused;
 
     /// Continues the innermost call of a coroutine at the current instruction of its frame, which is the first

@@ -5,7 +5,7 @@ package io.redpoll.lua;
 public interface CompilerMemoryCheck {
     /// Allows the memory, or throws.
     ///
-    /// @param bytes the memory that the compiler will have, without the copies of the current token
-    /// @param newBytes the part of it that is not allocated yet
-    void beforeGrowth(long bytes, long newBytes);
+    /// @param totalBytes the memory that the compiler will have, without the copies of the current token
+    /// @param addedBytes the part of it that is not allocated yet
+    void beforeGrowth(long totalBytes, long addedBytes);
 }

@@ -19,17 +19,17 @@ public final class Coroutine extends LuaObject {
     /// The limit on nested calls before the first stack overflow; `FRAMES_MAX` is the limit after it. Both are as
     /// in the reference implementation, whose array of calls doubles from 8 up to 16384. The next doubling would
     /// exceed its limit of 20000, so it is an overflow; after that, the array has exactly 20000 entries.
-    private static final int INITIAL_FRAMES_MAX = 16384;
+    private static final int FRAMES_MAX_BEFORE_OVERFLOW = 16384;
 
-    private static final int FRAMES_MAX = 20000;
+    private static final int FRAMES_MAX_AFTER_OVERFLOW = 20000;
     /// The limit on nested calls while a stack overflow is being handled. It leaves room for the calls of error
     /// handlers.
     private static final int FRAMES_MAX_IN_OVERFLOW = 32768;
 
     /// A reference, and the number that it may refer to.
-    private static final int SLOT_BYTES = 20;
+    private static final int HEAP_BYTES_PER_SLOT = 20;
 
-    private static final int FRAME_BYTES = 56;
+    private static final int HEAP_BYTES_PER_FRAME = 56;
 
     /// The run that executes this coroutine; null while it is suspended, because another run may resume it.
     private @Nullable LuaRun run;
@@ -40,7 +40,7 @@ public final class Coroutine extends LuaObject {
     int top;
     CallFrame[] frames = new CallFrame[4];
     int callDepth;
-    private int framesMax = INITIAL_FRAMES_MAX;
+    private int framesMax = FRAMES_MAX_BEFORE_OVERFLOW;
     private final ArrayList<Upvalue> openUpvalues = new ArrayList<>();
 
     Status status = Status.SUSPENDED;
@@ -77,24 +77,24 @@ public final class Coroutine extends LuaObject {
 
     /// `name:line: ` of the function this many levels above the innermost one, or an empty text if it is not a Lua
     /// function.
-    String sourcePosition(int level) {
-        var frame = frameAt(level);
+    String sourcePosition(int stackLevel) {
+        var frame = frameAt(stackLevel);
         return frame == null ? "" : frame.sourcePosition();
     }
 
     /// The frame this many levels above the innermost call. Null if there is no such level, or if its function was
     /// replaced by a tail call.
-    private @Nullable CallFrame frameAt(int level) {
-        int left = level;
-        int at = callDepth;
-        for (; left > 0 && at > 0; at--) {
-            left--;
-            var frame = frames[at];
+    private @Nullable CallFrame frameAt(int stackLevel) {
+        int levelsLeft = stackLevel;
+        int frameIndex = callDepth;
+        for (; levelsLeft > 0 && frameIndex > 0; frameIndex--) {
+            levelsLeft--;
+            var frame = frames[frameIndex];
             if (frame.isLua()) {
-                left -= frame.tailCallCount;
+                levelsLeft -= frame.tailCallCount;
             }
         }
-        return left == 0 && at > 0 ? frames[at] : null;
+        return levelsLeft == 0 && frameIndex > 0 ? frames[frameIndex] : null;
     }
 
     /// The name by which the innermost function was called; null if unknown.
@@ -106,13 +106,13 @@ public final class Coroutine extends LuaObject {
     }
 
     /// Makes room for this many more values on the stack.
-    void reserveStack(int count) {
-        if (top + count > stack.length) {
-            int size = Math.max(top + count + 16, stack.length * 2);
-            run().charge((long) (size - stack.length) * SLOT_BYTES);
-            var old = stack;
-            stack = Arrays.copyOf(old, size);
-            Arrays.fill(old, null); // outer calls still refer to this array, which must keep no values alive
+    void reserveStack(int slotCount) {
+        if (top + slotCount > stack.length) {
+            int newCapacity = Math.max(top + slotCount + 16, stack.length * 2);
+            run().charge((long) (newCapacity - stack.length) * HEAP_BYTES_PER_SLOT);
+            var oldStack = stack;
+            stack = Arrays.copyOf(oldStack, newCapacity);
+            Arrays.fill(oldStack, null); // outer calls still refer to this array, which must keep no values alive
         }
     }
 
@@ -124,29 +124,29 @@ public final class Coroutine extends LuaObject {
     }
 
     CallFrame pushFrame() {
-        int next = callDepth + 1;
-        if (next >= frames.length || next >= framesMax) {
-            growFrames(next);
+        int newDepth = callDepth + 1;
+        if (newDepth >= frames.length || newDepth >= framesMax) {
+            growFrames(newDepth);
         }
-        var frame = frames[next];
+        var frame = frames[newDepth];
         if (frame == null) {
             frame = new CallFrame();
-            frames[next] = frame;
+            frames[newDepth] = frame;
         }
-        callDepth = next;
+        callDepth = newDepth;
         return frame;
     }
 
-    private void growFrames(int next) {
-        if (next >= framesMax) {
+    private void growFrames(int newDepth) {
+        if (newDepth >= framesMax) {
             if (framesMax == FRAMES_MAX_IN_OVERFLOW) {
                 throw LuaError.ofHandlerFailure();
             }
             framesMax = FRAMES_MAX_IN_OVERFLOW;
             throw run().error("stack overflow");
         }
-        if (next >= frames.length) {
-            run().charge((long) frames.length * FRAME_BYTES);
+        if (newDepth >= frames.length) {
+            run().charge((long) frames.length * HEAP_BYTES_PER_FRAME);
             frames = Arrays.copyOf(frames, frames.length * 2);
         }
     }
@@ -157,21 +157,21 @@ public final class Coroutine extends LuaObject {
         callDepth = toDepth;
         top = toTop;
         if (framesMax == FRAMES_MAX_IN_OVERFLOW) {
-            framesMax = FRAMES_MAX;
+            framesMax = FRAMES_MAX_AFTER_OVERFLOW;
         }
     }
 
-    Upvalue findOrCreateUpvalue(int index) {
-        int at = openUpvalues.size();
-        while (at > 0 && openUpvalues.get(at - 1).index() >= index) {
-            at--;
-            if (openUpvalues.get(at).index() == index) {
-                return openUpvalues.get(at);
+    Upvalue findOrCreateUpvalue(int stackIndex) {
+        int listIndex = openUpvalues.size();
+        while (listIndex > 0 && openUpvalues.get(listIndex - 1).index() >= stackIndex) {
+            listIndex--;
+            if (openUpvalues.get(listIndex).index() == stackIndex) {
+                return openUpvalues.get(listIndex);
             }
         }
-        var upvalue = new Upvalue(this, index);
+        var upvalue = new Upvalue(this, stackIndex);
         run().charge(Upvalue.OBJECT_BYTES);
-        openUpvalues.add(at, upvalue);
+        openUpvalues.add(listIndex, upvalue);
         return upvalue;
     }
 
@@ -181,20 +181,20 @@ public final class Coroutine extends LuaObject {
 
     /// Closes the upvalues at or above a stack index: moves each captured variable from the stack into its upvalue
     /// object.
-    void closeUpvalues(int from) {
-        for (int at = openUpvalues.size() - 1; at >= 0 && openUpvalues.get(at).index() >= from; at--) {
+    void closeUpvalues(int firstStackIndex) {
+        for (int at = openUpvalues.size() - 1; at >= 0 && openUpvalues.get(at).index() >= firstStackIndex; at--) {
             openUpvalues.remove(at).close();
         }
     }
 
     /// Clears the stack above the top and the frames of ended calls, so that their values can be garbage-collected.
     private void clearUnusedSlotsAndFrames() {
-        int used = Math.max(top, callDepth > 0 ? frames[callDepth].top : 0);
+        int usedSlotCount = Math.max(top, callDepth > 0 ? frames[callDepth].top : 0);
         for (int i = 1; i < callDepth; i++) {
-            used = Math.max(used, frames[i].top);
+            usedSlotCount = Math.max(usedSlotCount, frames[i].top);
         }
-        if (used < stack.length) {
-            Arrays.fill(stack, used, stack.length, null);
+        if (usedSlotCount < stack.length) {
+            Arrays.fill(stack, usedSlotCount, stack.length, null);
         }
         for (int i = callDepth + 1; i < frames.length && frames[i] != null; i++) {
             frames[i].prototype = null;
@@ -203,7 +203,10 @@ public final class Coroutine extends LuaObject {
 
     private long stackBytes() {
         long upvalueBytes = (long) openUpvalues.size() * Upvalue.OBJECT_BYTES;
-        return 200 + (long) stack.length * SLOT_BYTES + (long) frames.length * FRAME_BYTES + upvalueBytes;
+        return 200
+                + (long) stack.length * HEAP_BYTES_PER_SLOT
+                + (long) frames.length * HEAP_BYTES_PER_FRAME
+                + upvalueBytes;
     }
 
     @Override
@@ -212,7 +215,7 @@ public final class Coroutine extends LuaObject {
     }
 
     @Override
-    void countSize(LiveMemory memory) {
+    void countOwnBytes(LiveMemory memory) {
         memory.addTableOrStackBytes(stackBytes());
     }
 

@@ -41,39 +41,39 @@ final class CoroutineLibrary {
         call.setResultsFrom(call.firstResultIndex() - 1);
     }
 
-    /// Resumes a coroutine, passing it the arguments from number `firstArgument` on. Its results, or its error, become
-    /// the results of the call. One stack slot below them is left free.
-    private static boolean resume(HostCall call, Coroutine coroutine, int firstArgument) {
-        var from = call.coroutine();
-        int argumentsAt = call.base() + firstArgument - 1;
-        int count = Math.max(from.top - argumentsAt, 0);
+    /// Resumes a coroutine, passing it the arguments from number `firstArgumentNumber` on. Its results, or its
+    /// error, become the results of the call. One stack slot below them is left free.
+    private static boolean resume(HostCall call, Coroutine coroutine, int firstArgumentNumber) {
+        var resumer = call.coroutine();
+        int firstArgumentIndex = call.base() + firstArgumentNumber - 1;
+        int argumentCount = Math.max(resumer.top - firstArgumentIndex, 0);
         if (coroutine.status != Coroutine.Status.SUSPENDED) {
-            from.push(null);
-            call.setResultsFrom(from.top);
-            from.push(call.run().newString("cannot resume " + statusOf(coroutine) + " coroutine"));
+            resumer.push(null);
+            call.setResultsFrom(resumer.top);
+            resumer.push(call.run().newString("cannot resume " + statusOf(coroutine) + " coroutine"));
             return false;
         }
-        if (coroutine.top + count > LuaRun.HOST_STACK_SLOTS_MAX) {
+        if (coroutine.top + argumentCount > LuaRun.HOST_STACK_SLOTS_MAX) {
             throw call.error("too many arguments to resume");
         }
         boolean succeeded;
         coroutine.setRun(call.run());
         try {
-            coroutine.reserveStack(count);
-            System.arraycopy(from.stack, argumentsAt, coroutine.stack, coroutine.top, count);
-            coroutine.top += count;
-            succeeded = run(call.run(), from, coroutine, count);
+            coroutine.reserveStack(argumentCount);
+            System.arraycopy(resumer.stack, firstArgumentIndex, coroutine.stack, coroutine.top, argumentCount);
+            coroutine.top += argumentCount;
+            succeeded = run(call.run(), resumer, coroutine, argumentCount);
         } finally {
             coroutine.setRun(null);
         }
-        from.push(null);
-        call.setResultsFrom(from.top);
-        int first = succeeded ? coroutine.firstResultIndex : coroutine.top - 1;
-        int results = coroutine.top - first;
-        from.reserveStack(results);
-        System.arraycopy(coroutine.stack, first, from.stack, from.top, results);
-        from.top += results;
-        coroutine.top = first;
+        resumer.push(null);
+        call.setResultsFrom(resumer.top);
+        int firstResultIndex = succeeded ? coroutine.firstResultIndex : coroutine.top - 1;
+        int resultCount = coroutine.top - firstResultIndex;
+        resumer.reserveStack(resultCount);
+        System.arraycopy(coroutine.stack, firstResultIndex, resumer.stack, resumer.top, resultCount);
+        resumer.top += resultCount;
+        coroutine.top = firstResultIndex;
         return succeeded;
     }
 
@@ -94,10 +94,10 @@ final class CoroutineLibrary {
             run.javaCallDepth--;
             coroutine.status = coroutine.isYielding ? Coroutine.Status.SUSPENDED : Coroutine.Status.DEAD;
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
-            var value = savedState.toLuaError(failure).value();
+            var errorValue = savedState.toLuaError(failure).value();
             coroutine.status = Coroutine.Status.DEAD;
             coroutine.unwind(0, 1);
-            coroutine.push(value);
+            coroutine.push(errorValue);
             succeeded = false;
             savedState.restore();
         } finally {
@@ -137,14 +137,14 @@ final class CoroutineLibrary {
 
     private static void wrap(HostCall call) {
         var coroutine = create(call);
-        HostFunction.Body resumption = inner -> {
+        HostFunction.Body resumeBody = inner -> {
             if (!resume(inner, coroutine, 1)) {
-                var value = inner.coroutine().stack[inner.firstResultIndex()];
-                var text = LuaNumbers.asString(value);
-                throw text == null ? new LuaError(value) : inner.error(text);
+                var errorValue = inner.coroutine().stack[inner.firstResultIndex()];
+                var text = LuaNumbers.asString(errorValue);
+                throw text == null ? new LuaError(errorValue) : inner.error(text);
             }
         };
-        var wrapper = new HostFunction(resumption, coroutine);
+        var wrapper = new HostFunction(resumeBody, coroutine);
         call.push(wrapper);
         call.run().charge(wrapper.heapBytes());
     }

@@ -15,15 +15,15 @@ public final class DecimalDigits {
     private static final int FAST_PATH_DIGITS_MAX = 15;
     /// Numbers with a smaller decimal exponent may be subnormal, and so have less precision.
     private static final int NORMAL_EXPONENT_MIN = -300;
-    private static final long WHOLE_NUMBER_MAX = 1_000_000_000_000_000L;
+    private static final long FAST_PATH_INTEGER_MAX = 1_000_000_000_000_000L;
 
     private byte[] digits;
-    private int count;
+    private int significantCount;
     private int pointPosition;
 
-    private DecimalDigits(byte[] digits, int count, int pointPosition) {
+    private DecimalDigits(byte[] digits, int significantCount, int pointPosition) {
         this.digits = digits;
-        this.count = count;
+        this.significantCount = significantCount;
         this.pointPosition = pointPosition;
         dropTrailingZeros();
     }
@@ -43,21 +43,21 @@ public final class DecimalDigits {
     }
 
     /// Rounds to this many decimal places.
-    public static DecimalDigits roundToPlaces(double magnitude, int places) {
+    public static DecimalDigits roundToPlaces(double magnitude, int decimalPlaces) {
         if (magnitude == 0) {
             return new DecimalDigits(new byte[0], 0, 1);
         }
         var shortest = shortestDigits(magnitude);
-        int digitCount = shortest.pointPosition + places;
+        int digitCount = shortest.pointPosition + decimalPlaces;
         boolean isWhole = isWhole(magnitude);
         if ((isWhole || digitCount <= FAST_PATH_DIGITS_MAX) && shortest.tryRound(digitCount, isWhole)) {
             return shortest;
         }
-        return of(new BigDecimal(magnitude).setScale(places, RoundingMode.HALF_EVEN));
+        return of(new BigDecimal(magnitude).setScale(decimalPlaces, RoundingMode.HALF_EVEN));
     }
 
     private static boolean isWhole(double magnitude) {
-        return magnitude < WHOLE_NUMBER_MAX && magnitude == (long) magnitude;
+        return magnitude < FAST_PATH_INTEGER_MAX && magnitude == (long) magnitude;
     }
 
     private static DecimalDigits of(BigDecimal value) {
@@ -73,13 +73,13 @@ public final class DecimalDigits {
         String text = isWhole(magnitude) ? Long.toString((long) magnitude) : Double.toString(magnitude);
         byte[] digits = new byte[text.length()];
         int count = 0;
-        int point = -1;
+        int pointIndex = -1;
         int exponent = 0;
         int leadingZeros = 0;
         for (int i = 0; i < text.length(); i++) {
             char c = text.charAt(i);
             if (c == '.') {
-                point = count + leadingZeros;
+                pointIndex = count + leadingZeros;
             } else if (c == 'E') {
                 exponent = Integer.parseInt(text, i + 1, text.length(), 10);
                 break;
@@ -89,10 +89,10 @@ public final class DecimalDigits {
                 digits[count++] = (byte) c;
             }
         }
-        if (point < 0) {
-            point = count + leadingZeros;
+        if (pointIndex < 0) {
+            pointIndex = count + leadingZeros;
         }
-        return new DecimalDigits(digits, count, point - leadingZeros + exponent);
+        return new DecimalDigits(digits, count, pointIndex - leadingZeros + exponent);
     }
 
     /// Rounds to this many digits. Returns false if the available digits are not enough to decide how to round.
@@ -100,48 +100,48 @@ public final class DecimalDigits {
         if (!isExact && pointPosition < NORMAL_EXPONENT_MIN) {
             return false;
         }
-        if (digitCount >= count) {
+        if (digitCount >= significantCount) {
             return true;
         }
         if (digitCount < 0) {
-            count = 0;
+            significantCount = 0;
             return true;
         }
-        byte next = digits[digitCount];
-        boolean isTie = next == '5' && digitCount + 1 == count;
+        byte firstDroppedDigit = digits[digitCount];
+        boolean isTie = firstDroppedDigit == '5' && digitCount + 1 == significantCount;
         if (isTie && !isExact) {
             return false;
         }
-        boolean roundsUp = isTie ? digitCount > 0 && (digits[digitCount - 1] & 1) == 1 : next >= '5';
-        count = digitCount;
+        boolean roundsUp = isTie ? digitCount > 0 && (digits[digitCount - 1] & 1) == 1 : firstDroppedDigit >= '5';
+        significantCount = digitCount;
         if (roundsUp) {
-            increment();
+            incrementLastDigit();
         }
         dropTrailingZeros();
         return true;
     }
 
-    private void increment() {
-        for (int i = count - 1; i >= 0; i--) {
+    private void incrementLastDigit() {
+        for (int i = significantCount - 1; i >= 0; i--) {
             if (digits[i] != '9') {
                 digits[i]++;
-                count = i + 1;
+                significantCount = i + 1;
                 return;
             }
         }
         digits[0] = '1';
-        count = 1;
+        significantCount = 1;
         pointPosition++;
     }
 
     private void dropTrailingZeros() {
-        while (count > 0 && digits[count - 1] == '0') {
-            count--;
+        while (significantCount > 0 && digits[significantCount - 1] == '0') {
+            significantCount--;
         }
     }
 
-    public int count() {
-        return count;
+    public int significantCount() {
+        return significantCount;
     }
 
     /// Number of digits before the point; zero or negative if zeros follow the point.
@@ -151,6 +151,6 @@ public final class DecimalDigits {
 
     /// The digit at a zero-based index, as an ASCII character; `'0'` if there is no digit at this index.
     public byte digitAt(int index) {
-        return index >= 0 && index < count ? digits[index] : (byte) '0';
+        return index >= 0 && index < significantCount ? digits[index] : (byte) '0';
     }
 }

@@ -35,17 +35,17 @@ final class Expression {
     Kind kind = Kind.VOID;
     int registerOrIndex;
     int keyOperand;
-    double number;
+    double numberValue;
     /// The lists of jumps that leave the expression when it is true, and when it is false.
-    int trueJumps = CodeBuffer.NO_JUMP;
+    int jumpListIfTrue = CodeBuffer.NO_JUMP;
 
-    int falseJumps = CodeBuffer.NO_JUMP;
+    int jumpListIfFalse = CodeBuffer.NO_JUMP;
 
     Expression set(Kind newKind, int newRegisterOrIndex) {
         kind = newKind;
         registerOrIndex = newRegisterOrIndex;
-        trueJumps = CodeBuffer.NO_JUMP;
-        falseJumps = CodeBuffer.NO_JUMP;
+        jumpListIfTrue = CodeBuffer.NO_JUMP;
+        jumpListIfFalse = CodeBuffer.NO_JUMP;
         return this;
     }
 
@@ -53,17 +53,17 @@ final class Expression {
         kind = other.kind;
         registerOrIndex = other.registerOrIndex;
         keyOperand = other.keyOperand;
-        number = other.number;
-        trueJumps = other.trueJumps;
-        falseJumps = other.falseJumps;
+        numberValue = other.numberValue;
+        jumpListIfTrue = other.jumpListIfTrue;
+        jumpListIfFalse = other.jumpListIfFalse;
     }
 
     boolean hasJumps() {
-        return trueJumps != falseJumps;
+        return jumpListIfTrue != jumpListIfFalse;
     }
 
-    boolean isNumeral() {
-        return kind == Kind.NUMBER && trueJumps == CodeBuffer.NO_JUMP && falseJumps == CodeBuffer.NO_JUMP;
+    boolean isNumberLiteral() {
+        return kind == Kind.NUMBER && jumpListIfTrue == CodeBuffer.NO_JUMP && jumpListIfFalse == CodeBuffer.NO_JUMP;
     }
 
     boolean mayHaveMultipleResults() {

@@ -6,33 +6,33 @@ import org.jspecify.annotations.Nullable;
 /// Parses the expressions of a function and emits their code.
 final class ExpressionParser {
     private final Lexer lexer;
-    private final TokenChecks tokens;
-    private final FunctionBuilder function;
+    private final TokenChecks tokenChecks;
+    private final FunctionBuilder functionBuilder;
 
-    ExpressionParser(Lexer lexer, TokenChecks tokens, FunctionBuilder function) {
+    ExpressionParser(Lexer lexer, TokenChecks tokenChecks, FunctionBuilder functionBuilder) {
         this.lexer = lexer;
-        this.tokens = tokens;
-        this.function = function;
+        this.tokenChecks = tokenChecks;
+        this.functionBuilder = functionBuilder;
     }
 
     Expression parseExpression() throws LuaSyntaxError {
-        var e = new Expression();
-        parseExpression(e);
-        return e;
+        var expression = new Expression();
+        parseExpression(expression);
+        return expression;
     }
 
-    void parseExpression(Expression e) throws LuaSyntaxError {
-        parseSubexpression(e, 0);
+    void parseExpression(Expression result) throws LuaSyntaxError {
+        parseSubexpression(result, 0);
     }
 
     /// Parses a list of expressions and returns their number. The code of the last expression is not complete yet.
-    int parseExpressionList(Expression last) throws LuaSyntaxError {
+    int parseExpressionList(Expression lastExpression) throws LuaSyntaxError {
         int count = 1;
-        parseExpression(last);
-        while (tokens.skipIf(',')) {
-            function.emitToNextRegister(last);
-            last.set(Kind.VOID, 0);
-            parseExpression(last);
+        parseExpression(lastExpression);
+        while (tokenChecks.skipIf(',')) {
+            functionBuilder.emitToNextRegister(lastExpression);
+            lastExpression.set(Kind.VOID, 0);
+            parseExpression(lastExpression);
             count++;
         }
         return count;
@@ -40,89 +40,89 @@ final class ExpressionParser {
 
     /// Parses an expression as long as its binary operators have a higher precedence than `priorityLimit`. Returns
     /// the first operator that does not, or null if no operator follows.
-    private @Nullable Operator parseSubexpression(Expression e, int priorityLimit) throws LuaSyntaxError {
-        tokens.enterLevel();
-        switch (lexer.token) {
+    private @Nullable Operator parseSubexpression(Expression result, int priorityLimit) throws LuaSyntaxError {
+        tokenChecks.enterNestingLevel();
+        switch (lexer.currentToken) {
             case Token.NOT -> {
-                parseUnaryOperand(e);
-                function.emitNot(e);
+                parseUnaryOperand(result);
+                functionBuilder.emitNot(result);
             }
             case '-' -> {
-                parseUnaryOperand(e);
-                function.negate(e);
+                parseUnaryOperand(result);
+                functionBuilder.negate(result);
             }
             case '#' -> {
-                parseUnaryOperand(e);
-                function.length(e);
+                parseUnaryOperand(result);
+                functionBuilder.length(result);
             }
-            default -> parseSimpleExpression(e);
+            default -> parseSimpleExpression(result);
         }
-        var operator = Operator.of(lexer.token);
+        var operator = Operator.of(lexer.currentToken);
         while (operator != null && operator.leftPriority > priorityLimit) {
             lexer.nextToken();
-            function.prepareLeftOperand(operator, e);
+            functionBuilder.prepareLeftOperand(operator, result);
             var right = new Expression();
-            var next = parseSubexpression(right, operator.rightPriority);
-            function.emitBinaryOperator(operator, e, right);
-            operator = next;
+            var nextOperator = parseSubexpression(right, operator.rightPriority);
+            functionBuilder.emitBinaryOperator(operator, result, right);
+            operator = nextOperator;
         }
-        tokens.leaveLevel();
+        tokenChecks.leaveNestingLevel();
         return operator;
     }
 
-    private void parseUnaryOperand(Expression e) throws LuaSyntaxError {
+    private void parseUnaryOperand(Expression result) throws LuaSyntaxError {
         lexer.nextToken();
-        parseSubexpression(e, Operator.UNARY_PRIORITY);
+        parseSubexpression(result, Operator.UNARY_PRIORITY);
     }
 
-    private void parseSimpleExpression(Expression e) throws LuaSyntaxError {
-        switch (lexer.token) {
-            case Token.NUMBER -> e.set(Kind.NUMBER, 0).number = lexer.tokenNumber;
-            case Token.STRING -> e.set(Kind.CONSTANT, function.addConstant(lexer.tokenString));
-            case Token.NIL -> e.set(Kind.NIL, 0);
-            case Token.TRUE -> e.set(Kind.TRUE, 0);
-            case Token.FALSE -> e.set(Kind.FALSE, 0);
+    private void parseSimpleExpression(Expression result) throws LuaSyntaxError {
+        switch (lexer.currentToken) {
+            case Token.NUMBER -> result.set(Kind.NUMBER, 0).numberValue = lexer.tokenNumber;
+            case Token.STRING -> result.set(Kind.CONSTANT, functionBuilder.addConstant(lexer.tokenString));
+            case Token.NIL -> result.set(Kind.NIL, 0);
+            case Token.TRUE -> result.set(Kind.TRUE, 0);
+            case Token.FALSE -> result.set(Kind.FALSE, 0);
             case Token.DOTS -> {
-                if (!function.isVararg) {
+                if (!functionBuilder.isVararg) {
                     throw lexer.error("cannot use '...' outside a vararg function");
                 }
-                function.needsArgTable = false;
-                e.set(Kind.VARARG, function.code.emit(Op.encodeAbc(Op.VARARG, 0, 1, 0)));
+                functionBuilder.needsArgTable = false;
+                result.set(Kind.VARARG, functionBuilder.codeBuffer.emit(Op.encodeAbc(Op.VARARG, 0, 1, 0)));
             }
             case '{' -> {
-                new TableParser(lexer, tokens, function, this).parse(e);
+                new TableParser(lexer, tokenChecks, functionBuilder, this).parse(result);
                 return;
             }
             case Token.FUNCTION -> {
                 lexer.nextToken();
-                Parser.parseNestedFunction(lexer, tokens, function, e, false, lexer.line);
+                Parser.parseNestedFunction(lexer, tokenChecks, functionBuilder, result, false, lexer.line);
                 return;
             }
             default -> {
-                parsePrimaryExpression(e);
+                parsePrimaryExpression(result);
                 return;
             }
         }
         lexer.nextToken();
     }
 
-    void parsePrimaryExpression(Expression e) throws LuaSyntaxError {
-        parsePrefixExpression(e);
+    void parsePrimaryExpression(Expression result) throws LuaSyntaxError {
+        parsePrefixExpression(result);
         while (true) {
-            switch (lexer.token) {
-                case '.' -> field(e);
+            switch (lexer.currentToken) {
+                case '.' -> field(result);
                 case '[' -> {
-                    function.emitToAnyRegister(e);
-                    function.makeIndexed(e, parseBracketedKey());
+                    functionBuilder.emitToAnyRegister(result);
+                    functionBuilder.makeIndexed(result, parseBracketedKey());
                 }
                 case ':' -> {
                     lexer.nextToken();
-                    function.emitMethodLookup(e, parseNameAsKey());
-                    parseCallArguments(e);
+                    functionBuilder.emitMethodLookup(result, parseNameAsKey());
+                    parseCallArguments(result);
                 }
                 case '(', Token.STRING, '{' -> {
-                    function.emitToNextRegister(e);
-                    parseCallArguments(e);
+                    functionBuilder.emitToNextRegister(result);
+                    parseCallArguments(result);
                 }
                 default -> {
                     return;
@@ -131,79 +131,81 @@ final class ExpressionParser {
         }
     }
 
-    private void parsePrefixExpression(Expression e) throws LuaSyntaxError {
-        switch (lexer.token) {
+    private void parsePrefixExpression(Expression result) throws LuaSyntaxError {
+        switch (lexer.currentToken) {
             case '(' -> {
                 int line = lexer.line;
                 lexer.nextToken();
-                parseExpression(e);
-                tokens.expectClosing(')', '(', line);
-                function.emitVariableRead(e);
+                parseExpression(result);
+                tokenChecks.expectClosing(')', '(', line);
+                functionBuilder.emitVariableRead(result);
             }
-            case Token.NAME -> parseVariable(e);
+            case Token.NAME -> parseVariable(result);
             default -> throw lexer.error("unexpected symbol");
         }
     }
 
-    void parseVariable(Expression e) throws LuaSyntaxError {
-        var found = tokens.expectName();
-        if (!function.resolveVariable(found, e, true)) {
-            e.set(Kind.GLOBAL, function.addConstant(found));
+    void parseVariable(Expression result) throws LuaSyntaxError {
+        var variableName = tokenChecks.expectName();
+        if (!functionBuilder.resolveVariable(variableName, result, true)) {
+            result.set(Kind.GLOBAL, functionBuilder.addConstant(variableName));
         }
     }
 
-    void field(Expression e) throws LuaSyntaxError {
-        function.emitToAnyRegister(e);
+    void field(Expression tableExpression) throws LuaSyntaxError {
+        functionBuilder.emitToAnyRegister(tableExpression);
         lexer.nextToken();
-        function.makeIndexed(e, parseNameAsKey());
+        functionBuilder.makeIndexed(tableExpression, parseNameAsKey());
     }
 
     Expression parseNameAsKey() throws LuaSyntaxError {
-        return new Expression().set(Kind.CONSTANT, function.addConstant(tokens.expectName()));
+        return new Expression().set(Kind.CONSTANT, functionBuilder.addConstant(tokenChecks.expectName()));
     }
 
     Expression parseBracketedKey() throws LuaSyntaxError {
         lexer.nextToken();
         var key = parseExpression();
-        function.emitAsValue(key);
-        tokens.expectAndSkip(']');
+        functionBuilder.emitAsValue(key);
+        tokenChecks.expectAndSkip(']');
         return key;
     }
 
     private void parseCallArguments(Expression callee) throws LuaSyntaxError {
-        var last = new Expression();
+        var lastArgument = new Expression();
         int line = lexer.line;
-        switch (lexer.token) {
+        switch (lexer.currentToken) {
             case '(' -> {
                 if (line != lexer.previousTokenLine) {
                     throw lexer.error("ambiguous syntax (function call x new statement)");
                 }
                 lexer.nextToken();
-                if (lexer.token != ')') {
-                    parseExpressionList(last);
-                    function.setResultCount(last, FunctionBuilder.ALL_RESULTS);
+                if (lexer.currentToken != ')') {
+                    parseExpressionList(lastArgument);
+                    functionBuilder.setResultCount(lastArgument, FunctionBuilder.ALL_RESULTS);
                 }
-                tokens.expectClosing(')', '(', line);
+                tokenChecks.expectClosing(')', '(', line);
             }
-            case '{' -> new TableParser(lexer, tokens, function, this).parse(last);
+            case '{' -> new TableParser(lexer, tokenChecks, functionBuilder, this).parse(lastArgument);
             case Token.STRING -> {
-                last.set(Kind.CONSTANT, function.addConstant(lexer.tokenString));
+                lastArgument.set(Kind.CONSTANT, functionBuilder.addConstant(lexer.tokenString));
                 lexer.nextToken();
             }
             default -> throw lexer.error("function arguments expected");
         }
-        int base = callee.registerOrIndex;
-        int count;
-        if (last.mayHaveMultipleResults()) {
-            count = FunctionBuilder.ALL_RESULTS;
+        int calleeRegister = callee.registerOrIndex;
+        int argumentCount;
+        if (lastArgument.mayHaveMultipleResults()) {
+            argumentCount = FunctionBuilder.ALL_RESULTS;
         } else {
-            if (last.kind != Kind.VOID) {
-                function.emitToNextRegister(last);
+            if (lastArgument.kind != Kind.VOID) {
+                functionBuilder.emitToNextRegister(lastArgument);
             }
-            count = function.firstFreeRegister - (base + 1);
+            argumentCount = functionBuilder.firstFreeRegister - (calleeRegister + 1);
         }
-        callee.set(Kind.CALL, function.code.emit(Op.encodeAbc(Op.CALL, base, count + 1, 2)));
-        function.code.setLastLine(line);
-        function.firstFreeRegister = base + 1;
+        callee.set(
+                Kind.CALL,
+                functionBuilder.codeBuffer.emit(Op.encodeAbc(Op.CALL, calleeRegister, argumentCount + 1, 2)));
+        functionBuilder.codeBuffer.setLastLine(line);
+        functionBuilder.firstFreeRegister = calleeRegister + 1;
     }
 }

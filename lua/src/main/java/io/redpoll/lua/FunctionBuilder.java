@@ -14,21 +14,21 @@ final class FunctionBuilder {
     private static final int LOCALS_MAX = 200;
     private static final int REGISTERS_MAX = 250;
     private static final int ITEMS_PER_SETLIST = 50;
-    private static final int GLOBAL_VARIABLE_INDEX = -1;
+    private static final int NOT_AN_UPVALUE = -1;
     private static final Prototype[] NO_FUNCTIONS = {};
 
     /// A block with its local variables.
     static final class Block {
-        final @Nullable Block enclosing;
+        final @Nullable Block enclosingBlock;
         final boolean isLoop;
-        final int activeLocalCount;
-        int breakJumps = CodeBuffer.NO_JUMP;
+        final int activeLocalCountAtEntry;
+        int breakJumpList = CodeBuffer.NO_JUMP;
         boolean hasCapturedLocals;
 
-        Block(@Nullable Block enclosing, boolean isLoop, int activeLocalCount) {
-            this.enclosing = enclosing;
+        Block(@Nullable Block enclosingBlock, boolean isLoop, int activeLocalCountAtEntry) {
+            this.enclosingBlock = enclosingBlock;
             this.isLoop = isLoop;
-            this.activeLocalCount = activeLocalCount;
+            this.activeLocalCountAtEntry = activeLocalCountAtEntry;
         }
     }
 
@@ -46,16 +46,16 @@ final class FunctionBuilder {
         }
     }
 
-    final @Nullable FunctionBuilder enclosing;
+    final @Nullable FunctionBuilder enclosingFunction;
     final Lexer lexer;
-    final LuaString source;
+    final LuaString chunkName;
     final int lineDefined;
     int parameterCount;
     boolean isVararg;
     boolean declaresArgLocal;
     boolean needsArgTable;
 
-    final CodeBuffer code;
+    final CodeBuffer codeBuffer;
 
     private final ArrayList<@Nullable Object> constants = new ArrayList<>();
     private final HashMap<Object, Integer> indexByConstant = new HashMap<>();
@@ -64,93 +64,93 @@ final class FunctionBuilder {
     private final HashMap<Object, Integer> constantIndexByNumber = new HashMap<>();
 
     private final ArrayList<Prototype> nestedFunctions = new ArrayList<>();
-    private final ArrayList<Variable> locals = new ArrayList<>();
+    private final ArrayList<Variable> allLocals = new ArrayList<>();
     private final ArrayList<Variable> activeLocals = new ArrayList<>();
-    private final ArrayList<Capture> captures = new ArrayList<>();
+    private final ArrayList<Capture> upvalueSources = new ArrayList<>();
     private final ArrayList<LuaString> upvalueNames = new ArrayList<>();
 
-    /// Caches what each non-local name refers to: the index of an upvalue, or [#GLOBAL_VARIABLE_INDEX]. The result
+    /// Caches what each non-local name refers to: the index of an upvalue, or [#NOT_AN_UPVALUE]. The result
     /// does not change while the function is compiled, and a search through all enclosing functions is slow.
     private final HashMap<LuaString, Integer> upvalueIndexByName = new HashMap<>();
 
     int activeLocalCount;
     int firstFreeRegister;
-    private int stackSize = 2;
+    private int registerCountMax = 2;
 
     @Nullable
     Block currentBlock;
 
-    FunctionBuilder(@Nullable FunctionBuilder enclosing, Lexer lexer, LuaString source, int lineDefined) {
-        this.enclosing = enclosing;
+    FunctionBuilder(@Nullable FunctionBuilder enclosingFunction, Lexer lexer, LuaString chunkName, int lineDefined) {
+        this.enclosingFunction = enclosingFunction;
         this.lexer = lexer;
-        this.source = source;
+        this.chunkName = chunkName;
         this.lineDefined = lineDefined;
-        this.code = new CodeBuffer(lexer);
-        lexer.chargeMemory(Prototype.OBJECT_BYTES);
+        this.codeBuffer = new CodeBuffer(lexer);
+        lexer.chargeMemory(Prototype.OBJECT_OVERHEAD_BYTES);
     }
 
     Prototype finish() throws LuaSyntaxError {
         removeLocals(0);
         emitReturn(0, 0);
-        lexer.chargeMemory(Integer.BYTES * (2L * code.instructionCount() + upvalueNames.size()));
-        var spans = new Prototype.Local[locals.size()];
-        for (int i = 0; i < spans.length; i++) {
-            var local = locals.get(i);
-            spans[i] = new Prototype.Local(local.name, local.startPc, local.endPc);
+        lexer.chargeMemory(Integer.BYTES * (2L * codeBuffer.instructionCount() + upvalueNames.size()));
+        var localScopes = new Prototype.Local[allLocals.size()];
+        for (int i = 0; i < localScopes.length; i++) {
+            var local = allLocals.get(i);
+            localScopes[i] = new Prototype.Local(local.name, local.startPc, local.endPc);
         }
         return new Prototype(
-                source,
+                chunkName,
                 lineDefined,
                 parameterCount,
                 isVararg,
                 needsArgTable,
-                stackSize,
-                code.copyCode(),
-                code.copyLines(),
+                registerCountMax,
+                codeBuffer.copyInstructions(),
+                codeBuffer.copySourceLines(),
                 constants.toArray(),
                 nestedFunctions.toArray(NO_FUNCTIONS),
-                spans,
+                localScopes,
                 upvalueNames.toArray(new LuaString[0]));
     }
 
-    void checkLimit(int value, int limit, String what) throws LuaSyntaxError {
+    void checkLimit(int value, int limit, String countedItemsName) throws LuaSyntaxError {
         if (value > limit) {
             throw lexer.errorWithoutToken((lineDefined == 0 ? "main function" : "function at line " + lineDefined)
-                    + " has more than " + limit + " " + what);
+                    + " has more than " + limit + " " + countedItemsName);
         }
     }
 
     // Variables and blocks
 
-    /// Declares a local variable, which is not in scope yet. `position` is its zero-based position in the
-    /// statement.
-    void declareLocal(LuaString name, int position) throws LuaSyntaxError {
-        checkLimit(activeLocalCount + position + 1, LOCALS_MAX, "local variables");
-        while (activeLocals.size() > activeLocalCount + position) {
+    /// Declares a local variable, which is not in scope yet. `indexInDeclaration` is its zero-based position in
+    /// the statement.
+    void declareLocal(LuaString name, int indexInDeclaration) throws LuaSyntaxError {
+        checkLimit(activeLocalCount + indexInDeclaration + 1, LOCALS_MAX, "local variables");
+        while (activeLocals.size() > activeLocalCount + indexInDeclaration) {
             activeLocals.removeLast();
         }
-        lexer.chargeMemory(Lexer.SYMBOL_ENTRY_BYTES);
+        lexer.chargeMemory(Lexer.HEAP_BYTES_PER_SYMBOL);
         var local = new Variable(name);
-        locals.add(local);
+        allLocals.add(local);
         activeLocals.add(local);
     }
 
     /// Brings the next `count` declared variables into scope.
     void activateLocals(int count) {
         for (int i = 0; i < count; i++) {
-            activeLocals.get(activeLocalCount++).startPc = code.instructionCount();
+            activeLocals.get(activeLocalCount++).startPc = codeBuffer.instructionCount();
         }
     }
 
     /// Starts the debug range of the newest variable at the next instruction, so that error messages name it only from
     /// there on.
     void startDebugRangeOfLastLocal() {
-        activeLocals.get(activeLocalCount - 1).startPc = code.instructionCount();
+        activeLocals.get(activeLocalCount - 1).startPc = codeBuffer.instructionCount();
     }
 
-    private void removeLocals(int toCount) {
-        while (activeLocalCount > toCount) {
-            activeLocals.get(--activeLocalCount).endPc = code.instructionCount();
+    private void removeLocals(int remainingCount) {
+        while (activeLocalCount > remainingCount) {
+            activeLocals.get(--activeLocalCount).endPc = codeBuffer.instructionCount();
         }
     }
 
@@ -159,14 +159,14 @@ final class FunctionBuilder {
     }
 
     void leaveBlock() throws LuaSyntaxError {
-        var left = Objects.requireNonNull(currentBlock);
-        currentBlock = left.enclosing;
-        removeLocals(left.activeLocalCount);
-        if (left.hasCapturedLocals) {
-            code.emit(Op.encodeAbc(Op.CLOSE, left.activeLocalCount, 0, 0));
+        var endedBlock = Objects.requireNonNull(currentBlock);
+        currentBlock = endedBlock.enclosingBlock;
+        removeLocals(endedBlock.activeLocalCountAtEntry);
+        if (endedBlock.hasCapturedLocals) {
+            codeBuffer.emit(Op.encodeAbc(Op.CLOSE, endedBlock.activeLocalCountAtEntry, 0, 0));
         }
         firstFreeRegister = activeLocalCount;
-        code.patchToHere(left.breakJumps);
+        codeBuffer.patchJumpsToNextInstruction(endedBlock.breakJumpList);
     }
 
     /// Finds a variable by name; false if it is global.
@@ -180,89 +180,93 @@ final class FunctionBuilder {
                 return true;
             }
         }
-        if (enclosing == null) {
+        if (enclosingFunction == null) {
             return false;
         }
-        var cached = upvalueIndexByName.get(name);
-        if (cached == null) {
-            cached = enclosing.resolveVariable(name, result, false)
+        var upvalueIndex = upvalueIndexByName.get(name);
+        if (upvalueIndex == null) {
+            upvalueIndex = enclosingFunction.resolveVariable(name, result, false)
                     ? findOrAddUpvalue(name, new Capture(result.kind == Kind.LOCAL, result.registerOrIndex))
-                    : GLOBAL_VARIABLE_INDEX;
-            lexer.chargeMemory(Lexer.SYMBOL_ENTRY_BYTES / 2);
-            upvalueIndexByName.put(name, cached);
+                    : NOT_AN_UPVALUE;
+            lexer.chargeMemory(Lexer.HEAP_BYTES_PER_SYMBOL / 2);
+            upvalueIndexByName.put(name, upvalueIndex);
         }
-        if (cached == GLOBAL_VARIABLE_INDEX) {
+        if (upvalueIndex == NOT_AN_UPVALUE) {
             return false;
         }
-        result.set(Kind.UPVALUE, cached);
+        result.set(Kind.UPVALUE, upvalueIndex);
         return true;
     }
 
     private void markCaptured(int register) {
-        var at = currentBlock;
-        while (at != null && at.activeLocalCount > register) {
-            at = at.enclosing;
+        var block = currentBlock;
+        while (block != null && block.activeLocalCountAtEntry > register) {
+            block = block.enclosingBlock;
         }
-        if (at != null) {
-            at.hasCapturedLocals = true;
+        if (block != null) {
+            block.hasCapturedLocals = true;
         }
     }
 
     private int findOrAddUpvalue(LuaString name, Capture capture) throws LuaSyntaxError {
-        int cached = captures.indexOf(capture);
-        if (cached >= 0) {
-            return cached;
+        int existingIndex = upvalueSources.indexOf(capture);
+        if (existingIndex >= 0) {
+            return existingIndex;
         }
-        checkLimit(captures.size() + 1, UPVALUES_MAX, "upvalues");
-        captures.add(capture);
+        checkLimit(upvalueSources.size() + 1, UPVALUES_MAX, "upvalues");
+        upvalueSources.add(capture);
         upvalueNames.add(name);
-        return captures.size() - 1;
+        return upvalueSources.size() - 1;
     }
 
     /// Emits the code that creates the closure of a nested function.
-    void emitClosure(FunctionBuilder inner, Prototype prototype, Expression result) throws LuaSyntaxError {
-        if (nestedFunctions.size() > Op.BX_MAX) {
+    void emitClosure(FunctionBuilder nestedBuilder, Prototype prototype, Expression result) throws LuaSyntaxError {
+        if (nestedFunctions.size() > Op.OPERAND_BX_MAX) {
             throw lexer.errorWithoutToken("constant table overflow");
         }
         nestedFunctions.add(prototype);
-        result.set(Kind.RELOCATABLE, code.emit(Op.encodeAbx(Op.CLOSURE, 0, nestedFunctions.size() - 1)));
-        for (var capture : inner.captures) {
-            code.emit(Op.encodeAbc(capture.isLocal ? Op.MOVE : Op.GETUPVAL, 0, capture.index, 0));
+        result.set(Kind.RELOCATABLE, codeBuffer.emit(Op.encodeAbx(Op.CLOSURE, 0, nestedFunctions.size() - 1)));
+        for (var capture : nestedBuilder.upvalueSources) {
+            codeBuffer.emit(Op.encodeAbc(capture.isLocal ? Op.MOVE : Op.GETUPVAL, 0, capture.index, 0));
         }
     }
 
-    void emitLoadNil(int from, int count) throws LuaSyntaxError {
-        int previousPc = code.instructionCount() - 1;
-        if (code.mayMergeWithPrevious()) {
+    void emitLoadNil(int firstRegister, int count) throws LuaSyntaxError {
+        int previousPc = codeBuffer.instructionCount() - 1;
+        if (codeBuffer.mayMergeWithPrevious()) {
             if (previousPc < 0) {
-                if (from >= activeLocalCount) {
+                if (firstRegister >= activeLocalCount) {
                     return;
                 }
-            } else if (Op.opcodeOf(code.instructionAt(previousPc)) == Op.LOADNIL) {
-                int first = Op.a(code.instructionAt(previousPc));
-                int last = Op.b(code.instructionAt(previousPc));
-                if (first <= from && from <= last + 1) {
-                    code.set(previousPc, Op.withB(code.instructionAt(previousPc), Math.max(last, from + count - 1)));
+            } else if (Op.opcodeOf(codeBuffer.instructionAt(previousPc)) == Op.LOADNIL) {
+                int previousFirstRegister = Op.operandA(codeBuffer.instructionAt(previousPc));
+                int previousLastRegister = Op.operandB(codeBuffer.instructionAt(previousPc));
+                if (previousFirstRegister <= firstRegister && firstRegister <= previousLastRegister + 1) {
+                    codeBuffer.set(
+                            previousPc,
+                            Op.withOperandB(
+                                    codeBuffer.instructionAt(previousPc),
+                                    Math.max(previousLastRegister, firstRegister + count - 1)));
                     return;
                 }
             }
         }
-        code.emit(Op.encodeAbc(Op.LOADNIL, from, from + count - 1, 0));
+        codeBuffer.emit(Op.encodeAbc(Op.LOADNIL, firstRegister, firstRegister + count - 1, 0));
     }
 
-    void emitReturn(int first, int count) throws LuaSyntaxError {
-        code.emit(Op.encodeAbc(Op.RETURN, first, count + 1, 0));
+    void emitReturn(int firstRegister, int resultCount) throws LuaSyntaxError {
+        codeBuffer.emit(Op.encodeAbc(Op.RETURN, firstRegister, resultCount + 1, 0));
     }
 
     // Registers
 
-    void ensureStackSize(int count) throws LuaSyntaxError {
-        int size = firstFreeRegister + count;
-        if (size > stackSize) {
-            if (size >= REGISTERS_MAX) {
+    void ensureStackSize(int moreRegisters) throws LuaSyntaxError {
+        int neededRegisters = firstFreeRegister + moreRegisters;
+        if (neededRegisters > registerCountMax) {
+            if (neededRegisters >= REGISTERS_MAX) {
                 throw lexer.error("function or expression too complex");
             }
-            stackSize = size;
+            registerCountMax = neededRegisters;
         }
     }
 
@@ -277,9 +281,9 @@ final class FunctionBuilder {
         }
     }
 
-    void releaseRegisterOf(Expression e) {
-        if (e.kind == Kind.FIXED) {
-            releaseRegister(e.registerOrIndex);
+    void releaseRegisterOf(Expression expression) {
+        if (expression.kind == Kind.FIXED) {
+            releaseRegister(expression.registerOrIndex);
         }
     }
 
@@ -294,196 +298,211 @@ final class FunctionBuilder {
     }
 
     private int addConstant(Object key, @Nullable Object value) throws LuaSyntaxError {
-        var index = key instanceof Double ? constantIndexByNumber : indexByConstant;
-        var cached = index.get(key);
-        if (cached != null) {
-            return cached;
+        var indexByKey = key instanceof Double ? constantIndexByNumber : indexByConstant;
+        var existingIndex = indexByKey.get(key);
+        if (existingIndex != null) {
+            return existingIndex;
         }
-        if (constants.size() > Op.BX_MAX) {
+        if (constants.size() > Op.OPERAND_BX_MAX) {
             throw lexer.errorWithoutToken("constant table overflow");
         }
-        lexer.chargeMemory(Lexer.SYMBOL_ENTRY_BYTES);
+        lexer.chargeMemory(Lexer.HEAP_BYTES_PER_SYMBOL);
         constants.add(value);
-        index.put(key, constants.size() - 1);
+        indexByKey.put(key, constants.size() - 1);
         return constants.size() - 1;
     }
 
     // Expressions
 
-    void setResultCount(Expression e, int count) throws LuaSyntaxError {
-        if (e.kind == Kind.CALL) {
-            code.set(e.registerOrIndex, Op.withC(code.instructionAt(e.registerOrIndex), count + 1));
-        } else if (e.kind == Kind.VARARG) {
-            code.set(
-                    e.registerOrIndex,
-                    Op.withA(Op.withB(code.instructionAt(e.registerOrIndex), count + 1), firstFreeRegister));
+    void setResultCount(Expression expression, int count) throws LuaSyntaxError {
+        if (expression.kind == Kind.CALL) {
+            codeBuffer.set(
+                    expression.registerOrIndex,
+                    Op.withOperandC(codeBuffer.instructionAt(expression.registerOrIndex), count + 1));
+        } else if (expression.kind == Kind.VARARG) {
+            codeBuffer.set(
+                    expression.registerOrIndex,
+                    Op.withOperandA(
+                            Op.withOperandB(codeBuffer.instructionAt(expression.registerOrIndex), count + 1),
+                            firstFreeRegister));
             reserveRegisters(1);
         }
     }
 
-    void setOneResult(Expression e) {
-        if (e.kind == Kind.CALL) {
-            e.kind = Kind.FIXED;
-            e.registerOrIndex = Op.a(code.instructionAt(e.registerOrIndex));
-        } else if (e.kind == Kind.VARARG) {
-            code.set(e.registerOrIndex, Op.withB(code.instructionAt(e.registerOrIndex), 2));
-            e.kind = Kind.RELOCATABLE;
+    void setOneResult(Expression expression) {
+        if (expression.kind == Kind.CALL) {
+            expression.kind = Kind.FIXED;
+            expression.registerOrIndex = Op.operandA(codeBuffer.instructionAt(expression.registerOrIndex));
+        } else if (expression.kind == Kind.VARARG) {
+            codeBuffer.set(
+                    expression.registerOrIndex,
+                    Op.withOperandB(codeBuffer.instructionAt(expression.registerOrIndex), 2));
+            expression.kind = Kind.RELOCATABLE;
         }
     }
 
     /// Generates the code that reads a variable, or takes one result of a call.
-    void emitVariableRead(Expression e) throws LuaSyntaxError {
-        switch (e.kind) {
-            case LOCAL -> e.kind = Kind.FIXED;
-            case UPVALUE -> emitRelocatable(e, Op.encodeAbc(Op.GETUPVAL, 0, e.registerOrIndex, 0));
-            case GLOBAL -> emitRelocatable(e, Op.encodeAbx(Op.GETGLOBAL, 0, e.registerOrIndex));
+    void emitVariableRead(Expression expression) throws LuaSyntaxError {
+        switch (expression.kind) {
+            case LOCAL -> expression.kind = Kind.FIXED;
+            case UPVALUE -> emitRelocatable(expression, Op.encodeAbc(Op.GETUPVAL, 0, expression.registerOrIndex, 0));
+            case GLOBAL -> emitRelocatable(expression, Op.encodeAbx(Op.GETGLOBAL, 0, expression.registerOrIndex));
             case INDEXED -> {
-                releaseRegister(e.keyOperand);
-                releaseRegister(e.registerOrIndex);
-                emitRelocatable(e, Op.encodeAbc(Op.GETTABLE, 0, e.registerOrIndex, e.keyOperand));
+                releaseRegister(expression.keyOperand);
+                releaseRegister(expression.registerOrIndex);
+                emitRelocatable(
+                        expression, Op.encodeAbc(Op.GETTABLE, 0, expression.registerOrIndex, expression.keyOperand));
             }
-            case VARARG, CALL -> setOneResult(e);
+            case VARARG, CALL -> setOneResult(expression);
             default -> {}
         }
     }
 
-    private void emitRelocatable(Expression e, int instruction) throws LuaSyntaxError {
-        e.registerOrIndex = code.emit(instruction);
-        e.kind = Kind.RELOCATABLE;
+    private void emitRelocatable(Expression expression, int instruction) throws LuaSyntaxError {
+        expression.registerOrIndex = codeBuffer.emit(instruction);
+        expression.kind = Kind.RELOCATABLE;
     }
 
-    private void loadIntoRegister(Expression e, int register) throws LuaSyntaxError {
-        emitVariableRead(e);
-        switch (e.kind) {
+    private void loadIntoRegister(Expression expression, int register) throws LuaSyntaxError {
+        emitVariableRead(expression);
+        switch (expression.kind) {
             case NIL -> emitLoadNil(register, 1);
-            case FALSE, TRUE -> code.emit(Op.encodeAbc(Op.LOADBOOL, register, e.kind == Kind.TRUE ? 1 : 0, 0));
-            case CONSTANT -> code.emit(Op.encodeAbx(Op.LOADK, register, e.registerOrIndex));
-            case NUMBER -> code.emit(Op.encodeAbx(Op.LOADK, register, addConstant(e.number)));
-            case RELOCATABLE -> code.set(e.registerOrIndex, Op.withA(code.instructionAt(e.registerOrIndex), register));
+            case FALSE, TRUE ->
+                codeBuffer.emit(Op.encodeAbc(Op.LOADBOOL, register, expression.kind == Kind.TRUE ? 1 : 0, 0));
+            case CONSTANT -> codeBuffer.emit(Op.encodeAbx(Op.LOADK, register, expression.registerOrIndex));
+            case NUMBER -> codeBuffer.emit(Op.encodeAbx(Op.LOADK, register, addConstant(expression.numberValue)));
+            case RELOCATABLE ->
+                codeBuffer.set(
+                        expression.registerOrIndex,
+                        Op.withOperandA(codeBuffer.instructionAt(expression.registerOrIndex), register));
             case FIXED -> {
-                if (register != e.registerOrIndex) {
-                    code.emit(Op.encodeAbc(Op.MOVE, register, e.registerOrIndex, 0));
+                if (register != expression.registerOrIndex) {
+                    codeBuffer.emit(Op.encodeAbc(Op.MOVE, register, expression.registerOrIndex, 0));
                 }
             }
             default -> {
                 return;
             }
         }
-        e.registerOrIndex = register;
-        e.kind = Kind.FIXED;
+        expression.registerOrIndex = register;
+        expression.kind = Kind.FIXED;
     }
 
-    private void loadIntoAnyRegister(Expression e) throws LuaSyntaxError {
-        if (e.kind != Kind.FIXED) {
+    private void loadIntoAnyRegister(Expression expression) throws LuaSyntaxError {
+        if (expression.kind != Kind.FIXED) {
             reserveRegisters(1);
-            loadIntoRegister(e, firstFreeRegister - 1);
+            loadIntoRegister(expression, firstFreeRegister - 1);
         }
     }
 
-    private int emitLoadBoolean(int register, int value, int skip) throws LuaSyntaxError {
-        code.markJumpTarget();
-        return code.emit(Op.encodeAbc(Op.LOADBOOL, register, value, skip));
+    private int emitLoadBoolean(int register, int value, int skipNextFlag) throws LuaSyntaxError {
+        codeBuffer.markJumpTarget();
+        return codeBuffer.emit(Op.encodeAbc(Op.LOADBOOL, register, value, skipNextFlag));
     }
 
-    private void emitToRegister(Expression e, int register) throws LuaSyntaxError {
-        loadIntoRegister(e, register);
-        if (e.kind == Kind.JUMP) {
-            e.trueJumps = code.joinJumpLists(e.trueJumps, e.registerOrIndex);
+    private void emitToRegister(Expression expression, int register) throws LuaSyntaxError {
+        loadIntoRegister(expression, register);
+        if (expression.kind == Kind.JUMP) {
+            expression.jumpListIfTrue = codeBuffer.joinJumpLists(expression.jumpListIfTrue, expression.registerOrIndex);
         }
-        if (e.hasJumps()) {
-            int setsFalse = CodeBuffer.NO_JUMP;
-            int setsTrue = CodeBuffer.NO_JUMP;
-            if (code.hasJumpWithoutValue(e.trueJumps) || code.hasJumpWithoutValue(e.falseJumps)) {
-                int skipJump = e.kind == Kind.JUMP ? CodeBuffer.NO_JUMP : code.emitJump();
-                setsFalse = emitLoadBoolean(register, 0, 1);
-                setsTrue = emitLoadBoolean(register, 1, 0);
-                code.patchToHere(skipJump);
+        if (expression.hasJumps()) {
+            int loadFalsePc = CodeBuffer.NO_JUMP;
+            int loadTruePc = CodeBuffer.NO_JUMP;
+            if (codeBuffer.hasJumpWithoutValue(expression.jumpListIfTrue)
+                    || codeBuffer.hasJumpWithoutValue(expression.jumpListIfFalse)) {
+                int skipJump = expression.kind == Kind.JUMP ? CodeBuffer.NO_JUMP : codeBuffer.emitJump();
+                loadFalsePc = emitLoadBoolean(register, 0, 1);
+                loadTruePc = emitLoadBoolean(register, 1, 0);
+                codeBuffer.patchJumpsToNextInstruction(skipJump);
             }
-            int end = code.markJumpTarget();
-            code.patchJumpsWithValues(e.falseJumps, end, register, setsFalse);
-            code.patchJumpsWithValues(e.trueJumps, end, register, setsTrue);
+            int endPc = codeBuffer.markJumpTarget();
+            codeBuffer.patchJumpsWithValues(expression.jumpListIfFalse, endPc, register, loadFalsePc);
+            codeBuffer.patchJumpsWithValues(expression.jumpListIfTrue, endPc, register, loadTruePc);
         }
-        e.set(Kind.FIXED, register);
+        expression.set(Kind.FIXED, register);
     }
 
-    void emitToNextRegister(Expression e) throws LuaSyntaxError {
-        emitVariableRead(e);
-        releaseRegisterOf(e);
+    void emitToNextRegister(Expression expression) throws LuaSyntaxError {
+        emitVariableRead(expression);
+        releaseRegisterOf(expression);
         reserveRegisters(1);
-        emitToRegister(e, firstFreeRegister - 1);
+        emitToRegister(expression, firstFreeRegister - 1);
     }
 
-    int emitToAnyRegister(Expression e) throws LuaSyntaxError {
-        emitVariableRead(e);
-        if (e.kind == Kind.FIXED) {
-            if (!e.hasJumps()) {
-                return e.registerOrIndex;
+    int emitToAnyRegister(Expression expression) throws LuaSyntaxError {
+        emitVariableRead(expression);
+        if (expression.kind == Kind.FIXED) {
+            if (!expression.hasJumps()) {
+                return expression.registerOrIndex;
             }
-            if (e.registerOrIndex >= activeLocalCount) {
-                emitToRegister(e, e.registerOrIndex);
-                return e.registerOrIndex;
+            if (expression.registerOrIndex >= activeLocalCount) {
+                emitToRegister(expression, expression.registerOrIndex);
+                return expression.registerOrIndex;
             }
         }
-        emitToNextRegister(e);
-        return e.registerOrIndex;
+        emitToNextRegister(expression);
+        return expression.registerOrIndex;
     }
 
-    void emitAsValue(Expression e) throws LuaSyntaxError {
-        if (e.hasJumps()) {
-            emitToAnyRegister(e);
+    void emitAsValue(Expression expression) throws LuaSyntaxError {
+        if (expression.hasJumps()) {
+            emitToAnyRegister(expression);
         } else {
-            emitVariableRead(e);
+            emitVariableRead(expression);
         }
     }
 
-    int emitAsOperand(Expression e) throws LuaSyntaxError {
-        emitAsValue(e);
-        switch (e.kind) {
+    int emitAsOperand(Expression expression) throws LuaSyntaxError {
+        emitAsValue(expression);
+        switch (expression.kind) {
             case NUMBER, TRUE, FALSE, NIL -> {
                 if (constants.size() < Op.FIRST_CONSTANT_OPERAND) {
-                    e.registerOrIndex = switch (e.kind) {
+                    expression.registerOrIndex = switch (expression.kind) {
                         case NIL -> addConstant(Kind.NIL, null);
-                        case NUMBER -> addConstant(e.number);
-                        default -> addConstant(e.kind == Kind.TRUE, e.kind == Kind.TRUE);
+                        case NUMBER -> addConstant(expression.numberValue);
+                        default -> addConstant(expression.kind == Kind.TRUE, expression.kind == Kind.TRUE);
                     };
-                    e.kind = Kind.CONSTANT;
-                    return e.registerOrIndex + Op.FIRST_CONSTANT_OPERAND;
+                    expression.kind = Kind.CONSTANT;
+                    return expression.registerOrIndex + Op.FIRST_CONSTANT_OPERAND;
                 }
             }
             case CONSTANT -> {
-                if (e.registerOrIndex < Op.FIRST_CONSTANT_OPERAND) {
-                    return e.registerOrIndex + Op.FIRST_CONSTANT_OPERAND;
+                if (expression.registerOrIndex < Op.FIRST_CONSTANT_OPERAND) {
+                    return expression.registerOrIndex + Op.FIRST_CONSTANT_OPERAND;
                 }
             }
             default -> {}
         }
-        return emitToAnyRegister(e);
+        return emitToAnyRegister(expression);
     }
 
-    void emitAssignment(Expression variable, Expression e) throws LuaSyntaxError {
+    void emitAssignment(Expression variable, Expression value) throws LuaSyntaxError {
         switch (variable.kind) {
             case LOCAL -> {
-                releaseRegisterOf(e);
-                emitToRegister(e, variable.registerOrIndex);
+                releaseRegisterOf(value);
+                emitToRegister(value, variable.registerOrIndex);
                 return;
             }
-            case UPVALUE -> code.emit(Op.encodeAbc(Op.SETUPVAL, emitToAnyRegister(e), variable.registerOrIndex, 0));
-            case GLOBAL -> code.emit(Op.encodeAbx(Op.SETGLOBAL, emitToAnyRegister(e), variable.registerOrIndex));
+            case UPVALUE ->
+                codeBuffer.emit(Op.encodeAbc(Op.SETUPVAL, emitToAnyRegister(value), variable.registerOrIndex, 0));
+            case GLOBAL ->
+                codeBuffer.emit(Op.encodeAbx(Op.SETGLOBAL, emitToAnyRegister(value), variable.registerOrIndex));
             default ->
-                code.emit(Op.encodeAbc(Op.SETTABLE, variable.registerOrIndex, variable.keyOperand, emitAsOperand(e)));
+                codeBuffer.emit(
+                        Op.encodeAbc(Op.SETTABLE, variable.registerOrIndex, variable.keyOperand, emitAsOperand(value)));
         }
-        releaseRegisterOf(e);
+        releaseRegisterOf(value);
     }
 
-    void emitMethodLookup(Expression e, Expression key) throws LuaSyntaxError {
-        emitToAnyRegister(e);
-        releaseRegisterOf(e);
-        int function = firstFreeRegister;
+    void emitMethodLookup(Expression receiver, Expression key) throws LuaSyntaxError {
+        emitToAnyRegister(receiver);
+        releaseRegisterOf(receiver);
+        int methodRegister = firstFreeRegister;
         reserveRegisters(2);
-        code.emit(Op.encodeAbc(Op.SELF, function, e.registerOrIndex, emitAsOperand(key)));
+        codeBuffer.emit(Op.encodeAbc(Op.SELF, methodRegister, receiver.registerOrIndex, emitAsOperand(key)));
         releaseRegisterOf(key);
-        e.registerOrIndex = function;
-        e.kind = Kind.FIXED;
+        receiver.registerOrIndex = methodRegister;
+        receiver.kind = Kind.FIXED;
     }
 
     void makeIndexed(Expression table, Expression key) throws LuaSyntaxError {
@@ -491,80 +510,86 @@ final class FunctionBuilder {
         table.kind = Kind.INDEXED;
     }
 
-    private void invertCondition(Expression e) {
-        int at = code.jumpControlPc(e.registerOrIndex);
-        code.set(at, Op.withA(code.instructionAt(at), Op.a(code.instructionAt(at)) == 0 ? 1 : 0));
+    private void invertCondition(Expression condition) {
+        int controlPc = codeBuffer.jumpControlPc(condition.registerOrIndex);
+        codeBuffer.set(
+                controlPc,
+                Op.withOperandA(
+                        codeBuffer.instructionAt(controlPc),
+                        Op.operandA(codeBuffer.instructionAt(controlPc)) == 0 ? 1 : 0));
     }
 
-    private int emitJumpIf(Expression e, boolean condition) throws LuaSyntaxError {
-        if (e.kind == Kind.RELOCATABLE && Op.opcodeOf(code.instructionAt(e.registerOrIndex)) == Op.NOT) {
-            int instruction = code.instructionAt(e.registerOrIndex);
-            code.removeLast();
-            return code.emitConditionalJump(Op.TEST, Op.b(instruction), 0, condition ? 0 : 1);
+    private int emitJumpIf(Expression expression, boolean condition) throws LuaSyntaxError {
+        if (expression.kind == Kind.RELOCATABLE
+                && Op.opcodeOf(codeBuffer.instructionAt(expression.registerOrIndex)) == Op.NOT) {
+            int instruction = codeBuffer.instructionAt(expression.registerOrIndex);
+            codeBuffer.removeLast();
+            return codeBuffer.emitConditionalJump(Op.TEST, Op.operandB(instruction), 0, condition ? 0 : 1);
         }
-        loadIntoAnyRegister(e);
-        releaseRegisterOf(e);
-        return code.emitConditionalJump(Op.TESTSET, Op.NO_REGISTER, e.registerOrIndex, condition ? 1 : 0);
+        loadIntoAnyRegister(expression);
+        releaseRegisterOf(expression);
+        return codeBuffer.emitConditionalJump(
+                Op.TESTSET, Op.NO_REGISTER, expression.registerOrIndex, condition ? 1 : 0);
     }
 
-    void fallThroughIfTrue(Expression e) throws LuaSyntaxError {
-        emitVariableRead(e);
-        int jump = switch (e.kind) {
+    void fallThroughIfTrue(Expression condition) throws LuaSyntaxError {
+        emitVariableRead(condition);
+        int jumpPc = switch (condition.kind) {
             case CONSTANT, NUMBER, TRUE -> CodeBuffer.NO_JUMP;
             case JUMP -> {
-                invertCondition(e);
-                yield e.registerOrIndex;
+                invertCondition(condition);
+                yield condition.registerOrIndex;
             }
-            default -> emitJumpIf(e, false);
+            default -> emitJumpIf(condition, false);
         };
-        e.falseJumps = code.joinJumpLists(e.falseJumps, jump);
-        code.patchToHere(e.trueJumps);
-        e.trueJumps = CodeBuffer.NO_JUMP;
+        condition.jumpListIfFalse = codeBuffer.joinJumpLists(condition.jumpListIfFalse, jumpPc);
+        codeBuffer.patchJumpsToNextInstruction(condition.jumpListIfTrue);
+        condition.jumpListIfTrue = CodeBuffer.NO_JUMP;
     }
 
-    private void fallThroughIfFalse(Expression e) throws LuaSyntaxError {
-        emitVariableRead(e);
-        int jump = switch (e.kind) {
+    private void fallThroughIfFalse(Expression condition) throws LuaSyntaxError {
+        emitVariableRead(condition);
+        int jumpPc = switch (condition.kind) {
             case NIL, FALSE -> CodeBuffer.NO_JUMP;
-            case JUMP -> e.registerOrIndex;
-            default -> emitJumpIf(e, true);
+            case JUMP -> condition.registerOrIndex;
+            default -> emitJumpIf(condition, true);
         };
-        e.trueJumps = code.joinJumpLists(e.trueJumps, jump);
-        code.patchToHere(e.falseJumps);
-        e.falseJumps = CodeBuffer.NO_JUMP;
+        condition.jumpListIfTrue = codeBuffer.joinJumpLists(condition.jumpListIfTrue, jumpPc);
+        codeBuffer.patchJumpsToNextInstruction(condition.jumpListIfFalse);
+        condition.jumpListIfFalse = CodeBuffer.NO_JUMP;
     }
 
     // Operators
 
-    void emitNot(Expression e) throws LuaSyntaxError {
-        emitVariableRead(e);
-        switch (e.kind) {
-            case NIL, FALSE -> e.kind = Kind.TRUE;
-            case CONSTANT, NUMBER, TRUE -> e.kind = Kind.FALSE;
-            case JUMP -> invertCondition(e);
+    void emitNot(Expression operand) throws LuaSyntaxError {
+        emitVariableRead(operand);
+        switch (operand.kind) {
+            case NIL, FALSE -> operand.kind = Kind.TRUE;
+            case CONSTANT, NUMBER, TRUE -> operand.kind = Kind.FALSE;
+            case JUMP -> invertCondition(operand);
             default -> {
-                loadIntoAnyRegister(e);
-                releaseRegisterOf(e);
-                emitRelocatable(e, Op.encodeAbc(Op.NOT, 0, e.registerOrIndex, 0));
+                loadIntoAnyRegister(operand);
+                releaseRegisterOf(operand);
+                emitRelocatable(operand, Op.encodeAbc(Op.NOT, 0, operand.registerOrIndex, 0));
             }
         }
-        int formerWhenFalse = e.falseJumps;
-        e.falseJumps = e.trueJumps;
-        e.trueJumps = formerWhenFalse;
-        code.removeJumpValues(e.falseJumps);
-        code.removeJumpValues(e.trueJumps);
+        int formerFalseJumps = operand.jumpListIfFalse;
+        operand.jumpListIfFalse = operand.jumpListIfTrue;
+        operand.jumpListIfTrue = formerFalseJumps;
+        codeBuffer.removeJumpValues(operand.jumpListIfFalse);
+        codeBuffer.removeJumpValues(operand.jumpListIfTrue);
     }
 
-    void negate(Expression e) throws LuaSyntaxError {
-        if (!e.isNumeral()) {
-            emitToAnyRegister(e);
+    void negate(Expression operand) throws LuaSyntaxError {
+        if (!operand.isNumberLiteral()) {
+            emitToAnyRegister(operand);
         }
-        emitArithmetic(Op.UNM, e, zeroConstant());
+        emitArithmetic(Op.UNM, operand, zeroConstant());
     }
 
-    void length(Expression e) throws LuaSyntaxError {
-        emitToAnyRegister(e);
-        emitArithmetic(Op.LEN, e, zeroConstant());
+    void length(Expression operand) throws LuaSyntaxError {
+        emitToAnyRegister(operand);
+        emitArithmetic(Op.LEN, operand, zeroConstant());
     }
 
     private static Expression zeroConstant() {
@@ -578,7 +603,7 @@ final class FunctionBuilder {
             case OR -> fallThroughIfFalse(left);
             case CONCAT -> emitToNextRegister(left);
             case ADD, SUB, MUL, DIV, MOD, POW -> {
-                if (!left.isNumeral()) {
+                if (!left.isNumberLiteral()) {
                     emitAsOperand(left);
                 }
             }
@@ -591,22 +616,22 @@ final class FunctionBuilder {
         switch (operator) {
             case AND -> {
                 emitVariableRead(right);
-                right.falseJumps = code.joinJumpLists(right.falseJumps, left.falseJumps);
+                right.jumpListIfFalse = codeBuffer.joinJumpLists(right.jumpListIfFalse, left.jumpListIfFalse);
                 left.set(right);
             }
             case OR -> {
                 emitVariableRead(right);
-                right.trueJumps = code.joinJumpLists(right.trueJumps, left.trueJumps);
+                right.jumpListIfTrue = codeBuffer.joinJumpLists(right.jumpListIfTrue, left.jumpListIfTrue);
                 left.set(right);
             }
             case CONCAT -> {
                 emitAsValue(right);
                 if (right.kind == Kind.RELOCATABLE
-                        && Op.opcodeOf(code.instructionAt(right.registerOrIndex)) == Op.CONCAT) {
+                        && Op.opcodeOf(codeBuffer.instructionAt(right.registerOrIndex)) == Op.CONCAT) {
                     releaseRegisterOf(left);
-                    code.set(
+                    codeBuffer.set(
                             right.registerOrIndex,
-                            Op.withB(code.instructionAt(right.registerOrIndex), left.registerOrIndex));
+                            Op.withOperandB(codeBuffer.instructionAt(right.registerOrIndex), left.registerOrIndex));
                     left.kind = Kind.RELOCATABLE;
                     left.registerOrIndex = right.registerOrIndex;
                 } else {
@@ -620,69 +645,72 @@ final class FunctionBuilder {
         }
     }
 
-    private static boolean tryFoldConstants(int operation, Expression left, Expression right) {
-        if (!left.isNumeral() || !right.isNumeral()) {
+    private static boolean tryFoldConstants(int opcode, Expression left, Expression right) {
+        if (!left.isNumberLiteral() || !right.isNumberLiteral()) {
             return false;
         }
-        double a = left.number;
-        double b = right.number;
-        if ((operation == Op.DIV || operation == Op.MOD) && b == 0) {
+        double leftNumber = left.numberValue;
+        double rightNumber = right.numberValue;
+        if ((opcode == Op.DIV || opcode == Op.MOD) && rightNumber == 0) {
             return false;
         }
-        if (operation == Op.LEN || operation == Op.CONCAT) {
+        if (opcode == Op.LEN || opcode == Op.CONCAT) {
             return false;
         }
-        double result = Arithmetic.compute(operation, a, b, true);
+        double result = Arithmetic.compute(opcode, leftNumber, rightNumber, true);
         if (Double.isNaN(result)) {
             return false;
         }
-        if (operation == Op.POW && (result != Math.rint(result) || Math.abs(result) > 0x1p53)) {
+        if (opcode == Op.POW && (result != Math.rint(result) || Math.abs(result) > 0x1p53)) {
             return false; // the last bit depends on whether the run is repeatable
         }
-        left.number = result;
+        left.numberValue = result;
         return true;
     }
 
-    private void emitArithmetic(int operation, Expression left, Expression right) throws LuaSyntaxError {
-        if (tryFoldConstants(operation, left, right)) {
+    private void emitArithmetic(int opcode, Expression left, Expression right) throws LuaSyntaxError {
+        if (tryFoldConstants(opcode, left, right)) {
             return;
         }
-        int b = operation == Op.UNM || operation == Op.LEN ? 0 : emitAsOperand(right);
-        int a = emitAsOperand(left);
-        if (a > b) {
+        int rightOperand = opcode == Op.UNM || opcode == Op.LEN ? 0 : emitAsOperand(right);
+        int leftOperand = emitAsOperand(left);
+        if (leftOperand > rightOperand) {
             releaseRegisterOf(left);
             releaseRegisterOf(right);
         } else {
             releaseRegisterOf(right);
             releaseRegisterOf(left);
         }
-        emitRelocatable(left, Op.encodeAbc(operation, 0, a, b));
+        emitRelocatable(left, Op.encodeAbc(opcode, 0, leftOperand, rightOperand));
     }
 
-    private void emitComparison(int operation, boolean condition, Expression left, Expression right)
+    private void emitComparison(int opcode, boolean condition, Expression left, Expression right)
             throws LuaSyntaxError {
-        int a = emitAsOperand(left);
-        int b = emitAsOperand(right);
+        int leftOperand = emitAsOperand(left);
+        int rightOperand = emitAsOperand(right);
         releaseRegisterOf(right);
         releaseRegisterOf(left);
-        boolean isSwapped = !condition && operation != Op.EQ;
-        left.registerOrIndex = code.emitConditionalJump(
-                operation, isSwapped || condition ? 1 : 0, isSwapped ? b : a, isSwapped ? a : b);
+        boolean isSwapped = !condition && opcode != Op.EQ;
+        left.registerOrIndex = codeBuffer.emitConditionalJump(
+                opcode,
+                isSwapped || condition ? 1 : 0,
+                isSwapped ? rightOperand : leftOperand,
+                isSwapped ? leftOperand : rightOperand);
         left.kind = Kind.JUMP;
     }
 
     /// Emits a SETLIST, which moves the values in the registers above a table into the table.
-    void setList(int table, int count, int pendingItemCount) throws LuaSyntaxError {
-        int batch = (count - 1) / ITEMS_PER_SETLIST + 1;
-        int b = pendingItemCount == ALL_RESULTS ? 0 : pendingItemCount;
-        if (batch <= Op.C_MAX) {
-            code.emit(Op.encodeAbc(Op.SETLIST, table, b, batch));
+    void setList(int tableRegister, int totalItemCount, int pendingItemCount) throws LuaSyntaxError {
+        int batchNumber = (totalItemCount - 1) / ITEMS_PER_SETLIST + 1;
+        int itemCountOperand = pendingItemCount == ALL_RESULTS ? 0 : pendingItemCount;
+        if (batchNumber <= Op.OPERAND_C_MAX) {
+            codeBuffer.emit(Op.encodeAbc(Op.SETLIST, tableRegister, itemCountOperand, batchNumber));
         } else {
-            code.emit(Op.encodeAbc(Op.SETLIST, table, b, 0));
-            code.emit(batch);
-            code.markJumpTarget(); // that number is no instruction to merge with
+            codeBuffer.emit(Op.encodeAbc(Op.SETLIST, tableRegister, itemCountOperand, 0));
+            codeBuffer.emit(batchNumber);
+            codeBuffer.markJumpTarget(); // that number is no instruction to merge with
         }
-        firstFreeRegister = table + 1;
+        firstFreeRegister = tableRegister + 1;
     }
 
     static boolean isSetListBatchFull(int pendingItemCount) {

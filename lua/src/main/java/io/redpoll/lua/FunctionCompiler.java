@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
 /// Compiles frequently used Lua functions, or the loops of those that are too long, to hidden Java classes.
 final class FunctionCompiler {
     /// The JVM does not compile longer methods to machine code.
-    private static final int METHOD_BYTES_MAX = 8000;
+    private static final int JVM_METHOD_BYTES_MAX = 8000;
     /// A lower bound for the average size of a translated instruction, in bytes of Java bytecode.
-    private static final int INSTRUCTION_BYTES_MIN = 8;
+    private static final int JVM_BYTES_PER_INSTRUCTION_MIN = 8;
 
     /// The JVM's metadata, profiles and machine code for each byte of a class file, approximately.
     private static final long MEMORY_PER_CLASS_BYTE = 32;
@@ -39,31 +39,33 @@ final class FunctionCompiler {
     ///
     /// @return null if it is too long
     static @Nullable CompiledFunction compile(Prototype prototype) {
-        return compile(prototype, new RegisterTypes(prototype), 0, prototype.code.length - 1);
+        return compile(prototype, new RegisterTypes(prototype), 0, prototype.instructions.length - 1);
     }
 
     /// Compiles the outermost loop around a backward jump, among the loops that are short enough to compile. The
     /// compiled loop can be entered at the target of each of its backward jumps.
     ///
     /// @return false if every such loop is too long
-    static boolean compileLoop(FunctionProfile profile, int start, int end) {
+    static boolean compileLoop(FunctionProfile profile, int loopStartPc, int loopEndPc) {
         var prototype = profile.prototype;
-        var types = new RegisterTypes(prototype);
-        var loops = new ArrayList<int[]>();
-        for (int pc = 0; pc < prototype.code.length; pc = types.nextPc(pc)) {
-            int target =
-                    types.isReachable(pc) ? ControlFlow.backwardJumpTarget(prototype.code, pc) : ControlFlow.NO_TARGET;
-            if (target != ControlFlow.NO_TARGET && target <= start && pc >= end) {
-                loops.add(new int[] {target, pc});
+        var registerTypes = new RegisterTypes(prototype);
+        var enclosingLoopRanges = new ArrayList<int[]>();
+        for (int pc = 0; pc < prototype.instructions.length; pc = registerTypes.nextPc(pc)) {
+            int targetPc = registerTypes.isReachable(pc)
+                    ? ControlFlow.backwardJumpTarget(prototype.instructions, pc)
+                    : ControlFlow.NO_TARGET;
+            if (targetPc != ControlFlow.NO_TARGET && targetPc <= loopStartPc && pc >= loopEndPc) {
+                enclosingLoopRanges.add(new int[] {targetPc, pc});
             }
         }
-        loops.sort(Comparator.comparingInt(loop -> loop[0] - loop[1]));
-        for (var loop : loops) {
-            var compiled = compile(prototype, types, loop[0], loop[1]);
+        enclosingLoopRanges.sort(Comparator.comparingInt(loop -> loop[0] - loop[1]));
+        for (var loop : enclosingLoopRanges) {
+            var compiled = compile(prototype, registerTypes, loop[0], loop[1]);
             if (compiled != null) {
-                for (int pc = loop[0]; pc <= loop[1]; pc = types.nextPc(pc)) {
-                    if (types.isReachable(pc) && ControlFlow.backwardJumpTarget(prototype.code, pc) >= loop[0]) {
-                        profile.setCompiledLoop(ControlFlow.backwardJumpTarget(prototype.code, pc), compiled);
+                for (int pc = loop[0]; pc <= loop[1]; pc = registerTypes.nextPc(pc)) {
+                    if (registerTypes.isReachable(pc)
+                            && ControlFlow.backwardJumpTarget(prototype.instructions, pc) >= loop[0]) {
+                        profile.setCompiledLoop(ControlFlow.backwardJumpTarget(prototype.instructions, pc), compiled);
                     }
                 }
                 return true;
@@ -72,29 +74,35 @@ final class FunctionCompiler {
         return false;
     }
 
-    private static @Nullable CompiledFunction compile(Prototype prototype, RegisterTypes types, int from, int to) {
-        if (to - from > METHOD_BYTES_MAX / INSTRUCTION_BYTES_MIN) {
+    private static @Nullable CompiledFunction compile(
+            Prototype prototype, RegisterTypes registerTypes, int firstPc, int lastPc) {
+        if (lastPc - firstPc > JVM_METHOD_BYTES_MAX / JVM_BYTES_PER_INSTRUCTION_MIN) {
             return null;
         }
-        int loops = 0;
-        for (int pc = from; pc <= to; pc = types.nextPc(pc)) {
-            loops += types.isReachable(pc) && ControlFlow.backwardJumpTarget(prototype.code, pc) >= from ? 1 : 0;
-            int instruction = prototype.code[pc];
+        int loopCount = 0;
+        for (int pc = firstPc; pc <= lastPc; pc = registerTypes.nextPc(pc)) {
+            loopCount += registerTypes.isReachable(pc)
+                            && ControlFlow.backwardJumpTarget(prototype.instructions, pc) >= firstPc
+                    ? 1
+                    : 0;
+            int instruction = prototype.instructions[pc];
             if (Op.opcodeOf(instruction) == Op.FORPREP || Op.opcodeOf(instruction) == Op.FORLOOP) {
-                int a = Op.a(instruction);
-                if (types.isCaptured(a) || types.isCaptured(a + 1) || types.isCaptured(a + 2)) {
+                int loopRegister = Op.operandA(instruction);
+                if (registerTypes.isCaptured(loopRegister)
+                        || registerTypes.isCaptured(loopRegister + 1)
+                        || registerTypes.isCaptured(loopRegister + 2)) {
                     return null;
                 }
             }
         }
-        byte[] bytes = translate(prototype, types, from, to);
-        if (bytes == null || longestMethodBytes(bytes) > METHOD_BYTES_MAX) {
+        byte[] classFile = generateClassFile(prototype, registerTypes, firstPc, lastPc);
+        if (classFile == null || longestMethodBytes(classFile) > JVM_METHOD_BYTES_MAX) {
             return null;
         }
         // The JVM may compile the whole method once more for each of its loops (on-stack replacement).
-        long memoryBytes = MEMORY_PER_CLASS_BYTE * bytes.length * (1 + loops);
+        long memoryBytes = MEMORY_PER_CLASS_BYTE * classFile.length * (1 + loopCount);
         try {
-            var lookup = MethodHandles.lookup().defineHiddenClass(bytes, true);
+            var lookup = MethodHandles.lookup().defineHiddenClass(classFile, true);
             HotFunctions.chargeClassMemory(lookup.lookupClass(), memoryBytes);
             return (CompiledFunction)
                     lookup.lookupClass().getDeclaredConstructor().newInstance();
@@ -104,7 +112,8 @@ final class FunctionCompiler {
     }
 
     /// The bytes of a class; null if the method is clearly too long.
-    private static byte @Nullable [] translate(Prototype prototype, RegisterTypes types, int from, int to) {
+    private static byte @Nullable [] generateClassFile(
+            Prototype prototype, RegisterTypes registerTypes, int firstPc, int lastPc) {
         try {
             return ClassFile.of().build(ClassDesc.of("io.redpoll.lua.Compiled"), builder -> {
                 builder.withSuperclass(CD_COMPILED_FUNCTION);
@@ -120,7 +129,8 @@ final class FunctionCompiler {
                         "run", MethodTypeDesc.of(CD_int, CD_RUN, CD_COROUTINE, CD_FRAME, CD_CLOSURE), 0, code -> {
                             code.transforming(
                                     new LengthLimit(),
-                                    limited -> new InstructionCompiler(prototype, types, from, to, limited)
+                                    limited -> new InstructionCompiler(
+                                                    prototype, registerTypes, firstPc, lastPc, limited)
                                             .emitMethodBody());
                         });
             });
@@ -129,8 +139,8 @@ final class FunctionCompiler {
         }
     }
 
-    private static int longestMethodBytes(byte[] bytes) {
-        return ClassFile.of().parse(bytes).methods().stream()
+    private static int longestMethodBytes(byte[] classFile) {
+        return ClassFile.of().parse(classFile).methods().stream()
                 .flatMap(method -> method.findAttribute(Attributes.code()).stream())
                 .mapToInt(CodeAttribute::codeLength)
                 .max()
@@ -140,12 +150,12 @@ final class FunctionCompiler {
     /// Ends the translation of a long method early: one call in Lua can take thousands of bytes. The count is a
     /// lower bound, because the size of a switch is not known yet.
     private static final class LengthLimit implements CodeTransform {
-        private int bytes;
+        private int methodBytes;
 
         @Override
         public void accept(CodeBuilder code, CodeElement element) {
-            bytes += element instanceof Instruction instruction ? instruction.sizeInBytes() : 0;
-            if (bytes > METHOD_BYTES_MAX) {
+            methodBytes += element instanceof Instruction instruction ? instruction.sizeInBytes() : 0;
+            if (methodBytes > JVM_METHOD_BYTES_MAX) {
                 throw new IllegalArgumentException("the method is too long");
             }
             code.with(element);

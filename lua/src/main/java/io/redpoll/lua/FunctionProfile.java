@@ -10,21 +10,21 @@ final class FunctionProfile {
     interface Listener {
         /// Called on the thread of a run.
         ///
-        /// @param start the first instruction of the loop that is running; 0 for a call
-        /// @param end the last instruction of that loop; 0 for a call
-        void onHot(FunctionProfile profile, int start, int end);
+        /// @param loopStartPc the first instruction of the loop that is running; 0 for a call
+        /// @param loopEndPc the last instruction of that loop; 0 for a call
+        void onHot(FunctionProfile profile, int loopStartPc, int loopEndPc);
     }
 
     /// Number of calls and loop iterations after which a function is hot.
-    private static final int HOT_THRESHOLD = 2_000;
+    private static final int EXECUTIONS_UNTIL_HOT = 2_000;
 
-    private static final FunctionProfile[] NO_FUNCTIONS = {};
+    private static final FunctionProfile[] NO_NESTED_PROFILES = {};
 
     final Prototype prototype;
     /// The profiles of [Prototype#nestedFunctions].
     final FunctionProfile[] nestedProfiles;
 
-    private final Listener listener;
+    private final Listener hotListener;
     /// The number of calls and loop iterations so far. It is approximate, because threads count without
     /// synchronization.
     private int executionCount;
@@ -37,22 +37,22 @@ final class FunctionProfile {
     private @Nullable CompiledFunction @Nullable [] compiledLoopsByPc;
 
     /// Creates the profiles of a function and of all functions in it.
-    FunctionProfile(Prototype prototype, Listener listener) {
+    FunctionProfile(Prototype prototype, Listener hotListener) {
         this.prototype = prototype;
-        this.listener = listener;
+        this.hotListener = hotListener;
         this.nestedProfiles = prototype.nestedFunctions.length == 0
-                ? NO_FUNCTIONS
+                ? NO_NESTED_PROFILES
                 : new FunctionProfile[prototype.nestedFunctions.length];
         for (int i = 0; i < nestedProfiles.length; i++) {
-            nestedProfiles[i] = new FunctionProfile(prototype.nestedFunctions[i], listener);
+            nestedProfiles[i] = new FunctionProfile(prototype.nestedFunctions[i], hotListener);
         }
     }
 
     /// The compiled code that can be entered at the target of a backward jump, null if there is none.
     @Nullable
-    CompiledFunction compiledCodeAt(int target) {
+    CompiledFunction compiledCodeAt(int targetPc) {
         var compiledLoops = compiledLoopsByPc;
-        return compiledFunction != null || compiledLoops == null ? compiledFunction : compiledLoops[target];
+        return compiledFunction != null || compiledLoops == null ? compiledFunction : compiledLoops[targetPc];
     }
 
     void countCall(LuaRun run) {
@@ -60,21 +60,22 @@ final class FunctionProfile {
     }
 
     /// Counts an iteration of the loop between two instructions.
-    void countIteration(LuaRun run, int start, int end) {
-        if (!run.isRepeatable && ++executionCount == HOT_THRESHOLD) {
-            listener.onHot(this, start, end);
+    void countIteration(LuaRun run, int loopStartPc, int loopEndPc) {
+        if (!run.isRepeatable && ++executionCount == EXECUTIONS_UNTIL_HOT) {
+            hotListener.onHot(this, loopStartPc, loopEndPc);
         }
     }
 
     /// Starts counting again, so that the function can become hot once more.
-    void resetCount() {
+    void resetExecutionCount() {
         executionCount = 0;
     }
 
-    void setCompiledLoop(int start, CompiledFunction loop) {
-        var compiledLoops =
-                compiledLoopsByPc == null ? new CompiledFunction[prototype.code.length] : compiledLoopsByPc.clone();
-        compiledLoops[start] = loop;
+    void setCompiledLoop(int loopStartPc, CompiledFunction compiledLoop) {
+        var compiledLoops = compiledLoopsByPc == null
+                ? new CompiledFunction[prototype.instructions.length]
+                : compiledLoopsByPc.clone();
+        compiledLoops[loopStartPc] = compiledLoop;
         compiledLoopsByPc = compiledLoops;
     }
 }

@@ -10,7 +10,7 @@ public final class HostCall {
     private final LuaRun run;
     private Coroutine coroutine;
     private int base;
-    private int count;
+    private int argumentCount;
     private int firstResultIndex;
 
     HostCall(LuaRun run) {
@@ -18,11 +18,11 @@ public final class HostCall {
         this.coroutine = run.currentCoroutine;
     }
 
-    void begin(Coroutine caller, int argumentsAt, int argumentCount) {
+    void begin(Coroutine caller, int argumentsIndex, int givenArgumentCount) {
         coroutine = caller;
-        base = argumentsAt;
-        count = argumentCount;
-        firstResultIndex = argumentsAt + argumentCount;
+        base = argumentsIndex;
+        argumentCount = givenArgumentCount;
+        firstResultIndex = argumentsIndex + givenArgumentCount;
     }
 
     public LuaRun run() {
@@ -43,52 +43,52 @@ public final class HostCall {
     }
 
     /// Uses the values from a stack index up to the top as the results.
-    void setResultsFrom(int index) {
-        firstResultIndex = index;
+    void setResultsFrom(int stackIndex) {
+        firstResultIndex = stackIndex;
     }
 
     /// Number of arguments.
-    public int count() {
-        return count;
+    public int argumentCount() {
+        return argumentCount;
     }
 
     /// An argument, null if it is nil or absent.
-    public @Nullable Object at(int number) {
+    public @Nullable Object at(int argumentNumber) {
         run().checkpoint(); // thousands of arguments can be the same long string
-        return number <= count ? coroutine.stack[base + number - 1] : null;
+        return argumentNumber <= argumentCount ? coroutine.stack[base + argumentNumber - 1] : null;
     }
 
-    public boolean isAbsent(int number) {
-        return number > count;
+    public boolean isArgumentAbsent(int argumentNumber) {
+        return argumentNumber > argumentCount;
     }
 
     /// An argument that may be nil but not absent.
-    public @Nullable Object requireArgument(int number) {
-        if (number > count) {
-            throw argumentError(number, "value expected");
+    public @Nullable Object requireArgument(int argumentNumber) {
+        if (argumentNumber > argumentCount) {
+            throw argumentError(argumentNumber, "value expected");
         }
-        return at(number);
+        return at(argumentNumber);
     }
 
-    public double numberArgument(int number) {
-        var value = at(number);
-        if (value instanceof Double direct) {
-            return direct;
+    public double numberArgument(int argumentNumber) {
+        var value = at(argumentNumber);
+        if (value instanceof Double numberValue) {
+            return numberValue;
         }
         var converted = LuaNumbers.asNumber(value);
         if (converted == null) {
-            throw typeError(number, "number");
+            throw typeError(argumentNumber, "number");
         }
         return converted;
     }
 
     /// A number without its fraction, converted as in C.
-    public long integerArgument(int number) {
-        return toInteger(numberArgument(number));
+    public long integerArgument(int argumentNumber) {
+        return toInteger(numberArgument(argumentNumber));
     }
 
-    public long integerArgument(int number, long otherwise) {
-        return at(number) == null ? otherwise : integerArgument(number);
+    public long integerArgument(int argumentNumber, long defaultValue) {
+        return at(argumentNumber) == null ? defaultValue : integerArgument(argumentNumber);
     }
 
     /// Converts a double to a 64-bit integer as in C: a value that does not fit becomes `Long.MIN_VALUE`.
@@ -97,44 +97,44 @@ public final class HostCall {
     }
 
     /// The low 32 bits of an integer, as for a cast in C.
-    public int int32Argument(int number) {
-        return (int) integerArgument(number);
+    public int int32Argument(int argumentNumber) {
+        return (int) integerArgument(argumentNumber);
     }
 
-    public int int32Argument(int number, int otherwise) {
-        return at(number) == null ? otherwise : int32Argument(number);
+    public int int32Argument(int argumentNumber, int defaultValue) {
+        return at(argumentNumber) == null ? defaultValue : int32Argument(argumentNumber);
     }
 
     /// A string; a number is converted to one.
-    public LuaString stringArgument(int number) {
-        var value = at(number);
-        if (value instanceof LuaString direct) {
-            return direct;
+    public LuaString stringArgument(int argumentNumber) {
+        var value = at(argumentNumber);
+        if (value instanceof LuaString string) {
+            return string;
         }
         var converted = run().asString(value);
         if (converted == null) {
-            throw typeError(number, "string");
+            throw typeError(argumentNumber, "string");
         }
         run().chargeString(converted.length());
         return converted;
     }
 
-    public LuaString stringArgument(int number, LuaString otherwise) {
-        return at(number) == null ? otherwise : stringArgument(number);
+    public LuaString stringArgument(int argumentNumber, LuaString defaultValue) {
+        return at(argumentNumber) == null ? defaultValue : stringArgument(argumentNumber);
     }
 
-    public LuaTable table(int number) {
-        if (at(number) instanceof LuaTable table) {
+    public LuaTable table(int argumentNumber) {
+        if (at(argumentNumber) instanceof LuaTable table) {
             return table;
         }
-        throw typeError(number, "table");
+        throw typeError(argumentNumber, "table");
     }
 
-    public LuaFunction functionArgument(int number) {
-        if (at(number) instanceof LuaFunction function) {
+    public LuaFunction functionArgument(int argumentNumber) {
+        if (at(argumentNumber) instanceof LuaFunction function) {
             return function;
         }
-        throw typeError(number, "function");
+        throw typeError(argumentNumber, "function");
     }
 
     public void push(@Nullable Object value) {
@@ -192,20 +192,20 @@ public final class HostCall {
     }
 
     /// An error such as `bad argument #1 to 'rep' (…)`, with the name by which the script called this function.
-    public LuaError argumentError(int number, String message) {
-        var name = coroutine.calleeName();
-        boolean isMethod = name != null && name.kind().equals("method");
-        int shownNumber = isMethod ? number - 1 : number;
-        String function = name == null ? "?" : name.excerpt();
+    public LuaError argumentError(int argumentNumber, String message) {
+        var calleeName = coroutine.calleeName();
+        boolean isMethod = calleeName != null && calleeName.variableKind().equals("method");
+        int shownNumber = isMethod ? argumentNumber - 1 : argumentNumber;
+        String functionName = calleeName == null ? "?" : calleeName.excerpt();
         String problem = isMethod && shownNumber == 0
-                ? "calling '" + function + "' on bad self"
-                : "bad argument #" + shownNumber + " to '" + function + "'";
+                ? "calling '" + functionName + "' on bad self"
+                : "bad argument #" + shownNumber + " to '" + functionName + "'";
         return new LuaError(DebugInfo.fromLatin1(coroutine.sourcePosition(1) + problem + " (" + message + ")"));
     }
 
     /// An error such as `… (string expected, got nil)`.
-    public LuaError typeError(int number, String expected) {
-        String actual = isAbsent(number) ? "no value" : LuaValues.typeName(at(number));
-        return argumentError(number, expected + " expected, got " + actual);
+    public LuaError typeError(int argumentNumber, String expectedType) {
+        String actualType = isArgumentAbsent(argumentNumber) ? "no value" : LuaValues.typeName(at(argumentNumber));
+        return argumentError(argumentNumber, expectedType + " expected, got " + actualType);
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// stack of their own.
 public final class HostFunction extends LuaFunction {
     /// The approximate memory of a function with its body and a small state.
-    public static final int OBJECT_BYTES = 120;
+    public static final int OBJECT_OVERHEAD_BYTES = 120;
 
     /// The implementation of a host function.
     @FunctionalInterface
@@ -30,11 +30,11 @@ public final class HostFunction extends LuaFunction {
 
     /// The heap that the function takes, without the values that it keeps.
     public long heapBytes() {
-        return OBJECT_BYTES + 8L * capturedValues.length;
+        return OBJECT_OVERHEAD_BYTES + 8L * capturedValues.length;
     }
 
     @Override
-    void countSize(LiveMemory memory) {
+    void countOwnBytes(LiveMemory memory) {
         memory.add(heapBytes());
     }
 

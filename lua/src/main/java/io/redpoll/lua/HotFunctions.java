@@ -14,7 +14,7 @@ final class HotFunctions {
     private static final int QUEUED_FUNCTIONS_MAX = 256;
     private static final long THREAD_KEEP_ALIVE_SECONDS = 10;
     /// The most instructions in a function that can be compiled.
-    private static final int INSTRUCTIONS_MAX = 4_000;
+    private static final int COMPILED_INSTRUCTIONS_MAX = 4_000;
 
     /// The limit for the memory of all compiled classes. It is outside the heap, but the size of the heap follows
     /// the memory of the process.
@@ -25,7 +25,7 @@ final class HotFunctions {
     private static final Cleaner CLASS_UNLOAD_CLEANER = Cleaner.create();
 
     /// See [LuaCode#compileHotFunctionsWhile].
-    static volatile BooleanSupplier processHasRoom = () -> true;
+    static volatile BooleanSupplier processHasFreeMemory = () -> true;
 
     private static final ThreadPoolExecutor COMPILER_EXECUTOR = new ThreadPoolExecutor(
             1,
@@ -47,50 +47,51 @@ final class HotFunctions {
 
     /// Compiles a function, or the loop between two of its instructions, on another thread. If the queue is full
     /// or there is no memory, the function's call counter is reset, so that compilation is requested again later.
-    static void compileLater(FunctionProfile profile, int start, int end) {
+    static void compileLater(FunctionProfile profile, int loopStartPc, int loopEndPc) {
         if (!hasMemoryToCompile()) {
-            profile.resetCount();
+            profile.resetExecutionCount();
             return;
         }
-        var queued = new WeakReference<>(profile); // nobody is charged for a function that only the queue keeps
+        var weakProfile = new WeakReference<>(profile); // nobody is charged for a function that only the queue keeps
         try {
             COMPILER_EXECUTOR.execute(() -> {
-                var function = queued.get();
-                if (function != null) {
-                    compile(function, start, end);
+                var liveProfile = weakProfile.get();
+                if (liveProfile != null) {
+                    compile(liveProfile, loopStartPc, loopEndPc);
                 }
             });
         } catch (RejectedExecutionException _) {
-            profile.resetCount();
+            profile.resetExecutionCount();
         }
     }
 
     /// Compiles a function or, if it is too long, the loop between two instructions, if there is one.
-    static void compile(FunctionProfile profile, int start, int end) {
-        if (profile.prototype.code.length > INSTRUCTIONS_MAX) {
+    static void compile(FunctionProfile profile, int loopStartPc, int loopEndPc) {
+        if (profile.prototype.instructions.length > COMPILED_INSTRUCTIONS_MAX) {
             return;
         }
         if (!hasMemoryToCompile()) {
-            profile.resetCount();
+            profile.resetExecutionCount();
             return;
         }
         if (!profile.isTooLongToCompile) {
             profile.compiledFunction = FunctionCompiler.compile(profile.prototype);
             profile.isTooLongToCompile = profile.compiledFunction == null;
         }
-        if (profile.isTooLongToCompile && (end == 0 || FunctionCompiler.compileLoop(profile, start, end))) {
-            profile.resetCount();
+        if (profile.isTooLongToCompile
+                && (loopEndPc == 0 || FunctionCompiler.compileLoop(profile, loopStartPc, loopEndPc))) {
+            profile.resetExecutionCount();
         }
     }
 
     /// Whether another function may be compiled.
     private static boolean hasMemoryToCompile() {
-        return COMPILED_CLASS_BYTES.get() < COMPILED_CLASS_BYTES_MAX && processHasRoom.getAsBoolean();
+        return COMPILED_CLASS_BYTES.get() < COMPILED_CLASS_BYTES_MAX && processHasFreeMemory.getAsBoolean();
     }
 
     /// Counts the memory of a class until the JVM unloads it, or until the result is cleaned.
-    static Cleaner.Cleanable chargeClassMemory(Class<?> compiled, long bytes) {
+    static Cleaner.Cleanable chargeClassMemory(Class<?> compiledClass, long bytes) {
         COMPILED_CLASS_BYTES.addAndGet(bytes);
-        return CLASS_UNLOAD_CLEANER.register(compiled, () -> COMPILED_CLASS_BYTES.addAndGet(-bytes));
+        return CLASS_UNLOAD_CLEANER.register(compiledClass, () -> COMPILED_CLASS_BYTES.addAndGet(-bytes));
     }
 }

@@ -18,7 +18,7 @@ import static io.redpoll.lua.RegisterCode.COROUTINE_LOCAL;
 import static io.redpoll.lua.RegisterCode.FRAME_LOCAL;
 import static io.redpoll.lua.RegisterCode.RUN_LOCAL;
 import static io.redpoll.lua.RegisterCode.STACK_LOCAL;
-import static io.redpoll.lua.RegisterCode.numberLocal;
+import static io.redpoll.lua.RegisterCode.jvmLocalForNumber;
 import static java.lang.constant.ConstantDescs.CD_Object;
 import static java.lang.constant.ConstantDescs.CD_boolean;
 import static java.lang.constant.ConstantDescs.CD_double;
@@ -34,41 +34,42 @@ import java.lang.constant.MethodTypeDesc;
 /// boxed and stored at the end of the first path.
 final class InstructionCompiler {
     private final Prototype prototype;
-    private final int[] code;
-    private final RegisterTypes types;
-    private final RegisterCode registers;
-    private final ControlFlow flow;
+    private final int[] luaInstructions;
+    private final RegisterTypes registerTypes;
+    private final RegisterCode registerEmitter;
+    private final ControlFlow controlFlow;
     /// The first and the last instruction to translate.
     private final int firstPc;
 
     private final int lastPc;
-    private final CodeBuilder bytecode;
+    private final CodeBuilder jvmCode;
 
-    InstructionCompiler(Prototype prototype, RegisterTypes types, int firstPc, int lastPc, CodeBuilder builder) {
+    InstructionCompiler(
+            Prototype prototype, RegisterTypes registerTypes, int firstPc, int lastPc, CodeBuilder builder) {
         this.prototype = prototype;
-        this.code = prototype.code;
-        this.types = types;
-        this.registers = new RegisterCode(prototype, types, builder);
-        this.flow = new ControlFlow(prototype, types, registers, firstPc, lastPc, builder);
+        this.luaInstructions = prototype.instructions;
+        this.registerTypes = registerTypes;
+        this.registerEmitter = new RegisterCode(prototype, registerTypes, builder);
+        this.controlFlow = new ControlFlow(prototype, registerTypes, registerEmitter, firstPc, lastPc, builder);
         this.firstPc = firstPc;
         this.lastPc = lastPc;
-        this.bytecode = builder;
+        this.jvmCode = builder;
     }
 
     /// Translates all instructions.
     void emitMethodBody() {
-        registers.loadFrame();
-        for (int register = 0; register < prototype.stackSize; register++) {
-            bytecode.dconst_0().dstore(numberLocal(register));
+        registerEmitter.emitPrologue();
+        for (int register = 0; register < prototype.registerCount; register++) {
+            jvmCode.dconst_0().dstore(jvmLocalForNumber(register));
         }
-        flow.emitEntry();
-        for (int pc = firstPc; pc <= lastPc; pc = types.nextPc(pc)) {
-            if (types.isReachable(pc)) {
-                flow.bindInstructionLabel(pc);
-                if (emitInstruction(pc, code[pc])) {
-                    flow.boxNumbersForNext(pc, types.nextPc(pc));
-                    if (types.nextPc(pc) > lastPc) {
-                        flow.emitExitToInterpreter(types.nextPc(pc));
+        controlFlow.emitEntrySwitch();
+        for (int pc = firstPc; pc <= lastPc; pc = registerTypes.nextPc(pc)) {
+            if (registerTypes.isReachable(pc)) {
+                controlFlow.bindInstructionLabel(pc);
+                if (emitInstruction(pc, luaInstructions[pc])) {
+                    controlFlow.boxNumbersBeforeJump(pc, registerTypes.nextPc(pc));
+                    if (registerTypes.nextPc(pc) > lastPc) {
+                        controlFlow.emitExitToInterpreter(registerTypes.nextPc(pc));
                     }
                 }
             }
@@ -77,277 +78,283 @@ final class InstructionCompiler {
 
     /// Translates one instruction. Returns whether control falls through to the next instruction.
     private boolean emitInstruction(int pc, int instruction) {
-        int a = Op.a(instruction);
-        int b = Op.b(instruction);
-        int c = Op.c(instruction);
+        int operandA = Op.operandA(instruction);
+        int operandB = Op.operandB(instruction);
+        int operandC = Op.operandC(instruction);
         switch (Op.opcodeOf(instruction)) {
-            case Op.MOVE -> registers.emitMove(pc, a, b);
+            case Op.MOVE -> registerEmitter.emitMove(pc, operandA, operandB);
             case Op.LOADK -> {
-                if (prototype.constants[Op.bx(instruction)] instanceof Double) {
-                    registers.loadNumber(Op.bx(instruction) + Op.FIRST_CONSTANT_OPERAND);
-                    registers.storeNumber(a);
+                if (prototype.constants[Op.operandBx(instruction)] instanceof Double) {
+                    registerEmitter.emitLoadNumber(Op.operandBx(instruction) + Op.FIRST_CONSTANT_OPERAND);
+                    registerEmitter.emitStoreNumber(operandA);
                 } else {
-                    registers.loadConstant(Op.bx(instruction));
-                    registers.storeSlot(a);
+                    registerEmitter.emitLoadConstant(Op.operandBx(instruction));
+                    registerEmitter.emitStoreSlot(operandA);
                 }
             }
             case Op.LOADBOOL -> {
-                registers.loadBoolean(b != 0);
-                registers.storeSlot(a);
-                if (c != 0) {
-                    flow.emitJump(pc, pc + 2);
+                registerEmitter.emitLoadBoolean(operandB != 0);
+                registerEmitter.emitStoreSlot(operandA);
+                if (operandC != 0) {
+                    controlFlow.emitJump(pc, pc + 2);
                     return false;
                 }
             }
             case Op.LOADNIL -> {
-                for (int register = a; register <= b; register++) {
-                    bytecode.aconst_null();
-                    registers.storeSlot(register);
+                for (int register = operandA; register <= operandB; register++) {
+                    jvmCode.aconst_null();
+                    registerEmitter.emitStoreSlot(register);
                 }
             }
             case Op.GETUPVAL -> {
-                registers.loadUpvalue(b);
-                bytecode.invokevirtual(CD_UPVALUE, "get", MethodTypeDesc.of(CD_Object));
-                registers.storeSlot(a);
+                registerEmitter.emitLoadUpvalue(operandB);
+                jvmCode.invokevirtual(CD_UPVALUE, "get", MethodTypeDesc.of(CD_Object));
+                registerEmitter.emitStoreSlot(operandA);
             }
             case Op.SETUPVAL -> {
-                registers.loadUpvalue(b);
-                registers.loadOperand(pc, a);
-                bytecode.invokevirtual(CD_UPVALUE, "set", MethodTypeDesc.of(CD_void, CD_Object));
+                registerEmitter.emitLoadUpvalue(operandB);
+                registerEmitter.emitLoadOperand(pc, operandA);
+                jvmCode.invokevirtual(CD_UPVALUE, "set", MethodTypeDesc.of(CD_void, CD_Object));
             }
             case Op.GETGLOBAL -> {
-                registers.emitSetPc(pc);
-                bytecode.aload(RUN_LOCAL);
-                registers.loadString(Op.bx(instruction));
-                registers.invokeStatic(CD_RUNTIME, "global", CD_Object, CD_RUN, CD_STRING);
-                registers.reloadStack();
-                registers.storeSlot(a);
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(RUN_LOCAL);
+                registerEmitter.emitLoadString(Op.operandBx(instruction));
+                registerEmitter.emitInvokeStatic(CD_RUNTIME, "global", CD_Object, CD_RUN, CD_STRING);
+                registerEmitter.emitReloadStack();
+                registerEmitter.emitStoreSlot(operandA);
             }
             case Op.SETGLOBAL -> {
-                registers.emitSetPc(pc);
-                bytecode.aload(RUN_LOCAL)
-                        .aload(RUN_LOCAL)
-                        .invokevirtual(CD_RUN, "globals", MethodTypeDesc.of(CD_TABLE));
-                registers.loadConstant(Op.bx(instruction));
-                registers.loadOperand(pc, a);
-                bytecode.loadConstant(-1);
-                registers.invokeStatic(
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(RUN_LOCAL).aload(RUN_LOCAL).invokevirtual(CD_RUN, "globals", MethodTypeDesc.of(CD_TABLE));
+                registerEmitter.emitLoadConstant(Op.operandBx(instruction));
+                registerEmitter.emitLoadOperand(pc, operandA);
+                jvmCode.loadConstant(-1);
+                registerEmitter.emitInvokeStatic(
                         CD_RUNTIME, "setIndex", CD_void, CD_RUN, CD_Object, CD_Object, CD_Object, CD_int);
-                registers.reloadStack();
+                registerEmitter.emitReloadStack();
             }
             case Op.GETTABLE -> {
-                registers.emitSetPc(pc);
-                emitGetTable(pc, b, c);
-                registers.reloadStack();
-                registers.storeSlot(a);
+                registerEmitter.emitSetPc(pc);
+                emitGetTable(pc, operandB, operandC);
+                registerEmitter.emitReloadStack();
+                registerEmitter.emitStoreSlot(operandA);
             }
             case Op.SETTABLE -> {
-                registers.emitSetPc(pc);
-                emitSetTable(pc, a, b, c);
-                registers.reloadStack();
+                registerEmitter.emitSetPc(pc);
+                emitSetTable(pc, operandA, operandB, operandC);
+                registerEmitter.emitReloadStack();
             }
             case Op.NEWTABLE -> {
-                registers.emitSetPc(pc);
-                bytecode.aload(RUN_LOCAL).loadConstant(b).loadConstant(c);
-                registers.invokeStatic(CD_RUNTIME, "table", CD_TABLE, CD_RUN, CD_int, CD_int);
-                registers.storeSlot(a);
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(RUN_LOCAL).loadConstant(operandB).loadConstant(operandC);
+                registerEmitter.emitInvokeStatic(CD_RUNTIME, "table", CD_TABLE, CD_RUN, CD_int, CD_int);
+                registerEmitter.emitStoreSlot(operandA);
             }
             case Op.SELF -> {
-                registers.emitSetPc(pc);
-                registers.loadOperand(pc, b);
-                registers.storeSlot(a + 1);
-                bytecode.aload(RUN_LOCAL);
-                registers.loadSlot(a + 1);
-                registers.loadOperand(pc, c);
-                bytecode.loadConstant(b);
-                registers.invokeStatic(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
-                registers.reloadStack();
-                registers.storeSlot(a);
+                registerEmitter.emitSetPc(pc);
+                registerEmitter.emitLoadOperand(pc, operandB);
+                registerEmitter.emitStoreSlot(operandA + 1);
+                jvmCode.aload(RUN_LOCAL);
+                registerEmitter.emitLoadSlot(operandA + 1);
+                registerEmitter.emitLoadOperand(pc, operandC);
+                jvmCode.loadConstant(operandB);
+                registerEmitter.emitInvokeStatic(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
+                registerEmitter.emitReloadStack();
+                registerEmitter.emitStoreSlot(operandA);
             }
             case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW ->
-                emitArithmetic(pc, Op.opcodeOf(instruction), a, b, c);
+                emitArithmetic(pc, Op.opcodeOf(instruction), operandA, operandB, operandC);
             case Op.UNM -> {
-                if (types.isNumber(pc, b)) {
-                    bytecode.dload(numberLocal(b)).dneg();
-                    registers.storeNumber(a);
+                if (registerTypes.isNumber(pc, operandB)) {
+                    jvmCode.dload(jvmLocalForNumber(operandB)).dneg();
+                    registerEmitter.emitStoreNumber(operandA);
                 } else {
-                    registers.emitSetPc(pc);
-                    bytecode.aload(RUN_LOCAL);
-                    registers.loadSlot(b);
-                    bytecode.loadConstant(b);
-                    registers.invokeStatic(CD_RUNTIME, "negate", CD_Object, CD_RUN, CD_Object, CD_int);
-                    registers.reloadStack();
-                    registers.storeSlot(a);
+                    registerEmitter.emitSetPc(pc);
+                    jvmCode.aload(RUN_LOCAL);
+                    registerEmitter.emitLoadSlot(operandB);
+                    jvmCode.loadConstant(operandB);
+                    registerEmitter.emitInvokeStatic(CD_RUNTIME, "negate", CD_Object, CD_RUN, CD_Object, CD_int);
+                    registerEmitter.emitReloadStack();
+                    registerEmitter.emitStoreSlot(operandA);
                 }
             }
-            case Op.NOT -> emitNot(pc, a, b);
+            case Op.NOT -> emitNot(pc, operandA, operandB);
             case Op.LEN -> {
-                registers.emitSetPc(pc);
-                bytecode.aload(RUN_LOCAL);
-                registers.loadOperand(pc, b);
-                bytecode.loadConstant(b);
-                registers.invokeStatic(CD_OPERATIONS, "length", CD_Object, CD_RUN, CD_Object, CD_int);
-                registers.reloadStack();
-                registers.storeSlot(a);
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(RUN_LOCAL);
+                registerEmitter.emitLoadOperand(pc, operandB);
+                jvmCode.loadConstant(operandB);
+                registerEmitter.emitInvokeStatic(CD_OPERATIONS, "length", CD_Object, CD_RUN, CD_Object, CD_int);
+                registerEmitter.emitReloadStack();
+                registerEmitter.emitStoreSlot(operandA);
             }
             case Op.CONCAT -> {
-                registers.spillNumbers(pc, b, c + 1);
-                registers.emitSetPc(pc);
-                bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).iload(BASE_LOCAL);
-                registers.index(b);
-                registers.index(c);
-                registers.invokeStatic(CD_OPERATIONS, "concat", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int, CD_int);
-                registers.reloadStack();
-                registers.loadSlot(b);
-                registers.storeSlot(a);
+                registerEmitter.spillNumbers(pc, operandB, operandC + 1);
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).iload(BASE_LOCAL);
+                registerEmitter.index(operandB);
+                registerEmitter.index(operandC);
+                registerEmitter.emitInvokeStatic(
+                        CD_OPERATIONS, "concat", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int, CD_int);
+                registerEmitter.emitReloadStack();
+                registerEmitter.emitLoadSlot(operandB);
+                registerEmitter.emitStoreSlot(operandA);
             }
             case Op.JMP -> {
-                flow.emitJump(pc, pc + 1 + Op.jumpOffset(instruction));
+                controlFlow.emitJump(pc, pc + 1 + Op.jumpOffset(instruction));
                 return false;
             }
             case Op.EQ, Op.LT, Op.LE -> {
-                emitComparison(pc, Op.opcodeOf(instruction), b, c);
-                flow.emitBranch(pc, a != 0);
+                emitComparison(pc, Op.opcodeOf(instruction), operandB, operandC);
+                controlFlow.emitBranch(pc, operandA != 0);
                 return false;
             }
             case Op.TEST -> {
-                loadIsTrue(pc, a);
-                flow.emitBranch(pc, c != 0);
+                loadIsTrue(pc, operandA);
+                controlFlow.emitBranch(pc, operandC != 0);
                 return false;
             }
             case Op.TESTSET -> {
-                loadIsTrue(pc, b);
-                var other = bytecode.newLabel();
-                flow.emitJumpUnless(c != 0, other);
-                registers.emitMove(pc, a, b);
-                flow.emitJump(pc, pc + 1);
-                bytecode.labelBinding(other);
-                flow.emitJump(pc, pc + 2);
+                loadIsTrue(pc, operandB);
+                var skipLabel = jvmCode.newLabel();
+                controlFlow.emitJumpUnless(operandC != 0, skipLabel);
+                registerEmitter.emitMove(pc, operandA, operandB);
+                controlFlow.emitJump(pc, pc + 1);
+                jvmCode.labelBinding(skipLabel);
+                controlFlow.emitJump(pc, pc + 2);
                 return false;
             }
-            case Op.CALL -> emitCall(pc, a, b, c);
+            case Op.CALL -> emitCall(pc, operandA, operandB, operandC);
             case Op.TAILCALL -> {
-                registers.spillLiveNumbers(pc);
-                registers.emitSetPc(pc - 1);
-                bytecode.loadConstant(Interpreter.CALL_ENTERED).ireturn();
+                registerEmitter.spillLiveNumbers(pc);
+                registerEmitter.emitSetPc(pc - 1);
+                jvmCode.loadConstant(Interpreter.CALL_ENTERED).ireturn();
                 return false;
             }
             case Op.RETURN -> {
-                registers.spillNumbers(pc, a, b == 0 ? prototype.stackSize : a + b - 1);
-                if (b != 0) {
-                    registers.emitSetTop(a + b - 1);
+                registerEmitter.spillNumbers(
+                        pc, operandA, operandB == 0 ? prototype.registerCount : operandA + operandB - 1);
+                if (operandB != 0) {
+                    registerEmitter.emitSetTop(operandA + operandB - 1);
                 }
-                bytecode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
-                registers.index(a);
-                registers.invokeStatic(CD_INTERPRETER, "returnFromCompiled", CD_void, CD_COROUTINE, CD_FRAME, CD_int);
-                bytecode.loadConstant(Interpreter.CALL_RETURNED).ireturn();
+                jvmCode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
+                registerEmitter.index(operandA);
+                registerEmitter.emitInvokeStatic(
+                        CD_INTERPRETER, "returnFromCompiled", CD_void, CD_COROUTINE, CD_FRAME, CD_int);
+                jvmCode.loadConstant(Interpreter.CALL_RETURNED).ireturn();
                 return false;
             }
             case Op.FORLOOP -> {
-                emitNumericForLoop(pc, a, pc + 1 + Op.jumpOffset(instruction));
+                emitNumericForLoop(pc, operandA, pc + 1 + Op.jumpOffset(instruction));
                 return false;
             }
             case Op.FORPREP -> {
-                prepareLoop(pc, a);
-                flow.emitJump(pc, pc + 1 + Op.jumpOffset(instruction));
+                prepareLoop(pc, operandA);
+                controlFlow.emitJump(pc, pc + 1 + Op.jumpOffset(instruction));
                 return false;
             }
             case Op.TFORLOOP -> {
-                iterate(pc, a, c);
+                iterate(pc, operandA, operandC);
                 return false;
             }
             case Op.SETLIST -> {
-                registers.spillNumbers(pc, a + 1, b == 0 ? prototype.stackSize : a + b + 1);
-                registers.emitSetPc(pc);
-                bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
-                registers.index(a);
-                bytecode.loadConstant(b).loadConstant(c == 0 ? code[pc + 1] : c);
-                registers.invokeStatic(
+                registerEmitter.spillNumbers(
+                        pc, operandA + 1, operandB == 0 ? prototype.registerCount : operandA + operandB + 1);
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
+                registerEmitter.index(operandA);
+                jvmCode.loadConstant(operandB).loadConstant(operandC == 0 ? luaInstructions[pc + 1] : operandC);
+                registerEmitter.emitInvokeStatic(
                         CD_INTERPRETER, "setList", CD_void, CD_RUN, CD_COROUTINE, CD_FRAME, CD_int, CD_int, CD_int);
             }
             case Op.CLOSE -> {
-                bytecode.aload(COROUTINE_LOCAL);
-                registers.index(a);
-                bytecode.invokevirtual(CD_COROUTINE, "closeUpvalues", MethodTypeDesc.of(CD_void, CD_int));
+                jvmCode.aload(COROUTINE_LOCAL);
+                registerEmitter.index(operandA);
+                jvmCode.invokevirtual(CD_COROUTINE, "closeUpvalues", MethodTypeDesc.of(CD_void, CD_int));
             }
             case Op.CLOSURE -> {
-                registers.emitSetPc(pc);
-                bytecode.aload(RUN_LOCAL)
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(RUN_LOCAL)
                         .aload(COROUTINE_LOCAL)
                         .aload(CLOSURE_LOCAL)
                         .loadConstant(pc)
                         .iload(BASE_LOCAL);
-                registers.invokeStatic(
+                registerEmitter.emitInvokeStatic(
                         CD_INTERPRETER, "createClosure", CD_CLOSURE, CD_RUN, CD_COROUTINE, CD_CLOSURE, CD_int, CD_int);
-                registers.storeSlot(a);
+                registerEmitter.emitStoreSlot(operandA);
             }
             default -> {
-                registers.emitSetPc(pc);
-                bytecode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
-                registers.index(a);
-                bytecode.loadConstant(b - 1);
-                registers.invokeStatic(CD_INTERPRETER, "copyVarargs", CD_void, CD_COROUTINE, CD_FRAME, CD_int, CD_int);
-                registers.reloadStack();
+                registerEmitter.emitSetPc(pc);
+                jvmCode.aload(COROUTINE_LOCAL).aload(FRAME_LOCAL);
+                registerEmitter.index(operandA);
+                jvmCode.loadConstant(operandB - 1);
+                registerEmitter.emitInvokeStatic(
+                        CD_INTERPRETER, "copyVarargs", CD_void, CD_COROUTINE, CD_FRAME, CD_int, CD_int);
+                registerEmitter.emitReloadStack();
             }
         }
         return true;
     }
 
-    private void emitGetTable(int pc, int table, int key) {
-        bytecode.aload(RUN_LOCAL);
-        registers.loadOperand(pc, table);
-        if (registers.isStringConstant(key)) {
-            registers.loadString(key - Op.FIRST_CONSTANT_OPERAND);
-            bytecode.loadConstant(table);
-            registers.invokeStatic(CD_RUNTIME, "field", CD_Object, CD_RUN, CD_Object, CD_STRING, CD_int);
-        } else if (types.isNumberOperand(pc, key)) {
-            registers.loadNumber(key);
-            bytecode.loadConstant(table);
-            registers.invokeStatic(CD_RUNTIME, "element", CD_Object, CD_RUN, CD_Object, CD_double, CD_int);
+    private void emitGetTable(int pc, int tableRegister, int keyOperand) {
+        jvmCode.aload(RUN_LOCAL);
+        registerEmitter.emitLoadOperand(pc, tableRegister);
+        if (registerEmitter.isStringConstant(keyOperand)) {
+            registerEmitter.emitLoadString(keyOperand - Op.FIRST_CONSTANT_OPERAND);
+            jvmCode.loadConstant(tableRegister);
+            registerEmitter.emitInvokeStatic(CD_RUNTIME, "field", CD_Object, CD_RUN, CD_Object, CD_STRING, CD_int);
+        } else if (registerTypes.isNumberOperand(pc, keyOperand)) {
+            registerEmitter.emitLoadNumber(keyOperand);
+            jvmCode.loadConstant(tableRegister);
+            registerEmitter.emitInvokeStatic(CD_RUNTIME, "element", CD_Object, CD_RUN, CD_Object, CD_double, CD_int);
         } else {
-            registers.loadOperand(pc, key);
-            bytecode.loadConstant(table);
-            registers.invokeStatic(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
+            registerEmitter.emitLoadOperand(pc, keyOperand);
+            jvmCode.loadConstant(tableRegister);
+            registerEmitter.emitInvokeStatic(CD_RUNTIME, "index", CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
         }
     }
 
-    private void emitSetTable(int pc, int table, int key, int value) {
-        bytecode.aload(RUN_LOCAL);
-        registers.loadOperand(pc, table);
-        if (types.isNumberOperand(pc, key)) {
-            registers.loadNumber(key);
-            registers.loadOperand(pc, value);
-            bytecode.loadConstant(table);
-            registers.invokeStatic(CD_RUNTIME, "setElement", CD_void, CD_RUN, CD_Object, CD_double, CD_Object, CD_int);
+    private void emitSetTable(int pc, int tableRegister, int keyOperand, int valueOperand) {
+        jvmCode.aload(RUN_LOCAL);
+        registerEmitter.emitLoadOperand(pc, tableRegister);
+        if (registerTypes.isNumberOperand(pc, keyOperand)) {
+            registerEmitter.emitLoadNumber(keyOperand);
+            registerEmitter.emitLoadOperand(pc, valueOperand);
+            jvmCode.loadConstant(tableRegister);
+            registerEmitter.emitInvokeStatic(
+                    CD_RUNTIME, "setElement", CD_void, CD_RUN, CD_Object, CD_double, CD_Object, CD_int);
         } else {
-            registers.loadOperand(pc, key);
-            registers.loadOperand(pc, value);
-            bytecode.loadConstant(table);
-            registers.invokeStatic(CD_RUNTIME, "setIndex", CD_void, CD_RUN, CD_Object, CD_Object, CD_Object, CD_int);
+            registerEmitter.emitLoadOperand(pc, keyOperand);
+            registerEmitter.emitLoadOperand(pc, valueOperand);
+            jvmCode.loadConstant(tableRegister);
+            registerEmitter.emitInvokeStatic(
+                    CD_RUNTIME, "setIndex", CD_void, CD_RUN, CD_Object, CD_Object, CD_Object, CD_int);
         }
     }
 
-    private void emitArithmetic(int pc, int operation, int a, int left, int right) {
-        if (types.isNumberOperand(pc, left) && types.isNumberOperand(pc, right)) {
-            registers.loadNumber(left);
-            registers.loadNumber(right);
-            switch (operation) {
-                case Op.ADD -> bytecode.dadd();
-                case Op.SUB -> bytecode.dsub();
-                case Op.MUL -> bytecode.dmul();
-                case Op.DIV -> bytecode.ddiv();
-                case Op.MOD -> registers.invokeStatic(CD_ARITHMETIC, "modulo", CD_double, CD_double, CD_double);
-                default -> registers.invokeStatic(CD_ARITHMETIC, "power", CD_double, CD_double, CD_double);
+    private void emitArithmetic(int pc, int opcode, int resultRegister, int leftOperand, int rightOperand) {
+        if (registerTypes.isNumberOperand(pc, leftOperand) && registerTypes.isNumberOperand(pc, rightOperand)) {
+            registerEmitter.emitLoadNumber(leftOperand);
+            registerEmitter.emitLoadNumber(rightOperand);
+            switch (opcode) {
+                case Op.ADD -> jvmCode.dadd();
+                case Op.SUB -> jvmCode.dsub();
+                case Op.MUL -> jvmCode.dmul();
+                case Op.DIV -> jvmCode.ddiv();
+                case Op.MOD ->
+                    registerEmitter.emitInvokeStatic(CD_ARITHMETIC, "modulo", CD_double, CD_double, CD_double);
+                default -> registerEmitter.emitInvokeStatic(CD_ARITHMETIC, "power", CD_double, CD_double, CD_double);
             }
-            registers.storeNumber(a);
+            registerEmitter.emitStoreNumber(resultRegister);
             return;
         }
-        registers.emitSetPc(pc);
-        bytecode.aload(RUN_LOCAL);
-        registers.loadOperand(pc, left);
-        registers.loadOperand(pc, right);
-        bytecode.loadConstant(registerOf(left) << 16 | (registerOf(right) & 0xffff));
-        String name = switch (operation) {
+        registerEmitter.emitSetPc(pc);
+        jvmCode.aload(RUN_LOCAL);
+        registerEmitter.emitLoadOperand(pc, leftOperand);
+        registerEmitter.emitLoadOperand(pc, rightOperand);
+        jvmCode.loadConstant(registerOf(leftOperand) << 16 | (registerOf(rightOperand) & 0xffff));
+        String methodName = switch (opcode) {
             case Op.ADD -> "add";
             case Op.SUB -> "subtract";
             case Op.MUL -> "multiply";
@@ -355,9 +362,9 @@ final class InstructionCompiler {
             case Op.MOD -> "modulo";
             default -> "power";
         };
-        registers.invokeStatic(CD_RUNTIME, name, CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
-        registers.reloadStack();
-        registers.storeSlot(a);
+        registerEmitter.emitInvokeStatic(CD_RUNTIME, methodName, CD_Object, CD_RUN, CD_Object, CD_Object, CD_int);
+        registerEmitter.emitReloadStack();
+        registerEmitter.emitStoreSlot(resultRegister);
     }
 
     private static int registerOf(int operand) {
@@ -366,133 +373,152 @@ final class InstructionCompiler {
 
     /// Pushes a boolean on Java's stack: whether a register is true in Lua.
     private void loadIsTrue(int pc, int register) {
-        if (types.isNumber(pc, register)) {
-            bytecode.iconst_1();
+        if (registerTypes.isNumber(pc, register)) {
+            jvmCode.iconst_1();
         } else {
-            registers.loadSlot(register);
-            registers.invokeStatic(CD_RUNTIME, "isTrue", CD_boolean, CD_Object);
+            registerEmitter.emitLoadSlot(register);
+            registerEmitter.emitInvokeStatic(CD_RUNTIME, "isTrue", CD_boolean, CD_Object);
         }
     }
 
-    private void emitNot(int pc, int a, int register) {
-        var isFalse = bytecode.newLabel();
-        var end = bytecode.newLabel();
-        loadIsTrue(pc, register);
-        bytecode.ifeq(isFalse);
-        registers.loadBoolean(false);
-        bytecode.goto_(end);
-        bytecode.labelBinding(isFalse);
-        registers.loadBoolean(true);
-        bytecode.labelBinding(end);
-        registers.storeSlot(a);
+    private void emitNot(int pc, int resultRegister, int operandRegister) {
+        var falseLabel = jvmCode.newLabel();
+        var endLabel = jvmCode.newLabel();
+        loadIsTrue(pc, operandRegister);
+        jvmCode.ifeq(falseLabel);
+        registerEmitter.emitLoadBoolean(false);
+        jvmCode.goto_(endLabel);
+        jvmCode.labelBinding(falseLabel);
+        registerEmitter.emitLoadBoolean(true);
+        jvmCode.labelBinding(endLabel);
+        registerEmitter.emitStoreSlot(resultRegister);
     }
 
-    private void emitComparison(int pc, int operation, int left, int right) {
-        if (types.isNumberOperand(pc, left) && types.isNumberOperand(pc, right)) {
-            var isFalse = bytecode.newLabel();
-            var end = bytecode.newLabel();
-            registers.loadNumber(left);
-            registers.loadNumber(right);
-            switch (operation) {
-                case Op.EQ -> bytecode.dcmpl().ifne(isFalse);
-                case Op.LT -> bytecode.dcmpg().ifge(isFalse);
-                default -> bytecode.dcmpg().ifgt(isFalse);
+    private void emitComparison(int pc, int opcode, int leftOperand, int rightOperand) {
+        if (registerTypes.isNumberOperand(pc, leftOperand) && registerTypes.isNumberOperand(pc, rightOperand)) {
+            var falseLabel = jvmCode.newLabel();
+            var endLabel = jvmCode.newLabel();
+            registerEmitter.emitLoadNumber(leftOperand);
+            registerEmitter.emitLoadNumber(rightOperand);
+            switch (opcode) {
+                case Op.EQ -> jvmCode.dcmpl().ifne(falseLabel);
+                case Op.LT -> jvmCode.dcmpg().ifge(falseLabel);
+                default -> jvmCode.dcmpg().ifgt(falseLabel);
             }
-            bytecode.iconst_1().goto_(end).labelBinding(isFalse).iconst_0().labelBinding(end);
+            jvmCode.iconst_1()
+                    .goto_(endLabel)
+                    .labelBinding(falseLabel)
+                    .iconst_0()
+                    .labelBinding(endLabel);
             return;
         }
-        registers.emitSetPc(pc);
-        bytecode.aload(RUN_LOCAL);
-        registers.loadOperand(pc, left);
-        registers.loadOperand(pc, right);
-        String name = switch (operation) {
+        registerEmitter.emitSetPc(pc);
+        jvmCode.aload(RUN_LOCAL);
+        registerEmitter.emitLoadOperand(pc, leftOperand);
+        registerEmitter.emitLoadOperand(pc, rightOperand);
+        String methodName = switch (opcode) {
             case Op.EQ -> "equals";
             case Op.LT -> "isLess";
             default -> "isLessOrEqual";
         };
-        registers.invokeStatic(CD_OPERATIONS, name, CD_boolean, CD_RUN, CD_Object, CD_Object);
-        registers.reloadStack();
+        registerEmitter.emitInvokeStatic(CD_OPERATIONS, methodName, CD_boolean, CD_RUN, CD_Object, CD_Object);
+        registerEmitter.emitReloadStack();
     }
 
-    private void emitCall(int pc, int a, int argumentCount, int resultCount) {
-        registers.spillNumbers(pc, a, argumentCount == 0 ? prototype.stackSize : a + argumentCount);
-        if (argumentCount != 0) {
-            registers.emitSetTop(a + argumentCount);
+    private void emitCall(int pc, int functionRegister, int argumentCountPlusOne, int resultCountPlusOne) {
+        registerEmitter.spillNumbers(
+                pc,
+                functionRegister,
+                argumentCountPlusOne == 0 ? prototype.registerCount : functionRegister + argumentCountPlusOne);
+        if (argumentCountPlusOne != 0) {
+            registerEmitter.emitSetTop(functionRegister + argumentCountPlusOne);
         }
-        registers.emitSetPc(pc);
-        bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
-        registers.index(a);
-        bytecode.loadConstant(resultCount - 1);
-        registers.invokeStatic(CD_INTERPRETER, "callFromCompiled", CD_int, CD_RUN, CD_COROUTINE, CD_int, CD_int);
-        var notYielded = bytecode.newLabel();
-        bytecode.loadConstant(Interpreter.CALL_YIELDED).if_icmpne(notYielded);
-        for (int register = 0; register < a; register++) {
-            if (types.isNumber(pc, register) && types.isLive(pc + 1, register)) {
-                registers.storeBoxedAfterCall(register);
+        registerEmitter.emitSetPc(pc);
+        jvmCode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
+        registerEmitter.index(functionRegister);
+        jvmCode.loadConstant(resultCountPlusOne - 1);
+        registerEmitter.emitInvokeStatic(
+                CD_INTERPRETER, "callFromCompiled", CD_int, CD_RUN, CD_COROUTINE, CD_int, CD_int);
+        var notYieldedLabel = jvmCode.newLabel();
+        jvmCode.loadConstant(Interpreter.CALL_YIELDED).if_icmpne(notYieldedLabel);
+        for (int register = 0; register < functionRegister; register++) {
+            if (registerTypes.isNumber(pc, register) && registerTypes.isLive(pc + 1, register)) {
+                registerEmitter.storeBoxedAfterCall(register);
             }
         }
-        bytecode.loadConstant(Interpreter.CALL_YIELDED).ireturn();
-        bytecode.labelBinding(notYielded);
-        if (resultCount != 0) {
-            registers.emitRestoreTop();
+        jvmCode.loadConstant(Interpreter.CALL_YIELDED).ireturn();
+        jvmCode.labelBinding(notYieldedLabel);
+        if (resultCountPlusOne != 0) {
+            registerEmitter.emitRestoreTop();
         }
-        registers.reloadStack();
+        registerEmitter.emitReloadStack();
     }
 
-    private void prepareLoop(int pc, int a) {
-        if (types.isNumber(pc, a) && types.isNumber(pc, a + 1) && types.isNumber(pc, a + 2)) {
-            bytecode.dload(numberLocal(a)).dload(numberLocal(a + 2)).dsub().dstore(numberLocal(a));
+    private void prepareLoop(int pc, int counterRegister) {
+        if (registerTypes.isNumber(pc, counterRegister)
+                && registerTypes.isNumber(pc, counterRegister + 1)
+                && registerTypes.isNumber(pc, counterRegister + 2)) {
+            jvmCode.dload(jvmLocalForNumber(counterRegister))
+                    .dload(jvmLocalForNumber(counterRegister + 2))
+                    .dsub()
+                    .dstore(jvmLocalForNumber(counterRegister));
             return;
         }
-        registers.spillNumbers(pc, a, a + 3);
-        registers.emitSetPc(pc);
-        bytecode.aload(RUN_LOCAL).aload(STACK_LOCAL);
-        registers.index(a);
-        registers.invokeStatic(CD_OPERATIONS, "prepareLoop", CD_void, CD_RUN, CD_OBJECTS, CD_int);
-        for (int register = a; register < a + 3; register++) {
-            registers.loadSlot(register);
-            registers.emitUnbox();
-            bytecode.dstore(numberLocal(register));
+        registerEmitter.spillNumbers(pc, counterRegister, counterRegister + 3);
+        registerEmitter.emitSetPc(pc);
+        jvmCode.aload(RUN_LOCAL).aload(STACK_LOCAL);
+        registerEmitter.index(counterRegister);
+        registerEmitter.emitInvokeStatic(CD_OPERATIONS, "prepareLoop", CD_void, CD_RUN, CD_OBJECTS, CD_int);
+        for (int register = counterRegister; register < counterRegister + 3; register++) {
+            registerEmitter.emitLoadSlot(register);
+            registerEmitter.emitUnbox();
+            jvmCode.dstore(jvmLocalForNumber(register));
         }
     }
 
-    private void emitNumericForLoop(int pc, int a, int body) {
-        var negativeStep = bytecode.newLabel();
-        var nextIteration = bytecode.newLabel();
-        var end = bytecode.newLabel();
-        bytecode.dload(numberLocal(a)).dload(numberLocal(a + 2)).dadd().dstore(numberLocal(a));
-        bytecode.dload(numberLocal(a + 2)).dconst_0().dcmpl().ifle(negativeStep);
-        bytecode.dload(numberLocal(a))
-                .dload(numberLocal(a + 1))
+    private void emitNumericForLoop(int pc, int counterRegister, int bodyPc) {
+        var negativeStepLabel = jvmCode.newLabel();
+        var nextIterationLabel = jvmCode.newLabel();
+        var endLabel = jvmCode.newLabel();
+        jvmCode.dload(jvmLocalForNumber(counterRegister))
+                .dload(jvmLocalForNumber(counterRegister + 2))
+                .dadd()
+                .dstore(jvmLocalForNumber(counterRegister));
+        jvmCode.dload(jvmLocalForNumber(counterRegister + 2)).dconst_0().dcmpl().ifle(negativeStepLabel);
+        jvmCode.dload(jvmLocalForNumber(counterRegister))
+                .dload(jvmLocalForNumber(counterRegister + 1))
                 .dcmpg()
-                .ifle(nextIteration)
-                .goto_(end);
-        bytecode.labelBinding(negativeStep);
-        bytecode.dload(numberLocal(a + 1)).dload(numberLocal(a)).dcmpg().ifgt(end);
-        bytecode.labelBinding(nextIteration);
-        bytecode.dload(numberLocal(a));
-        registers.storeNumber(a + 3);
-        flow.emitJump(pc, body);
-        bytecode.labelBinding(end);
-        flow.emitJump(pc, pc + 1);
+                .ifle(nextIterationLabel)
+                .goto_(endLabel);
+        jvmCode.labelBinding(negativeStepLabel);
+        jvmCode.dload(jvmLocalForNumber(counterRegister + 1))
+                .dload(jvmLocalForNumber(counterRegister))
+                .dcmpg()
+                .ifgt(endLabel);
+        jvmCode.labelBinding(nextIterationLabel);
+        jvmCode.dload(jvmLocalForNumber(counterRegister));
+        registerEmitter.emitStoreNumber(counterRegister + 3);
+        controlFlow.emitJump(pc, bodyPc);
+        jvmCode.labelBinding(endLabel);
+        controlFlow.emitJump(pc, pc + 1);
     }
 
-    private void iterate(int pc, int a, int resultCount) {
-        registers.spillNumbers(pc, a, a + 3);
-        registers.emitSetPc(pc);
-        bytecode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
-        registers.index(a);
-        bytecode.loadConstant(resultCount);
-        registers.invokeStatic(CD_INTERPRETER, "iterate", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int);
-        registers.emitRestoreTop();
-        registers.reloadStack();
-        var end = bytecode.newLabel();
-        registers.loadSlot(a + 3);
-        bytecode.ifnull(end);
-        registers.loadSlot(a + 3);
-        registers.storeSlot(a + 2);
-        flow.emitJump(pc, pc + 1);
-        bytecode.labelBinding(end);
-        flow.emitJump(pc, pc + 2);
+    private void iterate(int pc, int iteratorRegister, int resultCount) {
+        registerEmitter.spillNumbers(pc, iteratorRegister, iteratorRegister + 3);
+        registerEmitter.emitSetPc(pc);
+        jvmCode.aload(RUN_LOCAL).aload(COROUTINE_LOCAL);
+        registerEmitter.index(iteratorRegister);
+        jvmCode.loadConstant(resultCount);
+        registerEmitter.emitInvokeStatic(CD_INTERPRETER, "iterate", CD_void, CD_RUN, CD_COROUTINE, CD_int, CD_int);
+        registerEmitter.emitRestoreTop();
+        registerEmitter.emitReloadStack();
+        var endLabel = jvmCode.newLabel();
+        registerEmitter.emitLoadSlot(iteratorRegister + 3);
+        jvmCode.ifnull(endLabel);
+        registerEmitter.emitLoadSlot(iteratorRegister + 3);
+        registerEmitter.emitStoreSlot(iteratorRegister + 2);
+        controlFlow.emitJump(pc, pc + 1);
+        jvmCode.labelBinding(endLabel);
+        controlFlow.emitJump(pc, pc + 2);
     }
 }

@@ -11,12 +11,12 @@ final class Lexer {
     private static final int BYTES_BETWEEN_MEMORY_CHECKS = 64 << 10;
 
     /// The heap memory of a string, constant or variable, with its entries in the compiler's lists and maps.
-    static final int SYMBOL_ENTRY_BYTES = 80;
+    static final int HEAP_BYTES_PER_SYMBOL = 80;
 
     private final byte[] source;
     private final String chunkName;
     private final CompilerMemoryCheck memoryCheck;
-    private int position;
+    private int sourceOffset;
     /// The next character; END after the last one.
     private int currentChar;
 
@@ -28,15 +28,15 @@ final class Lexer {
     int previousTokenLine = 1;
 
     /// The current token with its value.
-    int token = NO_TOKEN;
+    int currentToken = NO_TOKEN;
 
     LuaString tokenString = LuaString.EMPTY;
     double tokenNumber;
 
     /// The compiler's memory so far, and the amount that the last check has allowed.
-    private long usedBytes;
+    private long chargedHeapBytes;
 
-    private long allowedBytes;
+    private long grantedHeapBytes;
 
     private int lookaheadToken = NO_TOKEN;
     private LuaString lookaheadString = LuaString.EMPTY;
@@ -45,7 +45,7 @@ final class Lexer {
     Lexer(LuaString source, LuaString name, CompilerMemoryCheck memoryCheck) {
         this.memoryCheck = memoryCheck;
         this.source = source.bytes();
-        this.chunkName = DebugInfo.shortSource(name, DebugInfo.LONG_SOURCE_CHARACTERS_MAX);
+        this.chunkName = DebugInfo.formatChunkName(name, DebugInfo.LONG_CHUNK_NAME_LENGTH_MAX);
         advance();
     }
 
@@ -53,17 +53,17 @@ final class Lexer {
     void nextToken() throws LuaSyntaxError {
         previousTokenLine = line;
         if (lookaheadToken != NO_TOKEN) {
-            token = lookaheadToken;
+            currentToken = lookaheadToken;
             tokenString = lookaheadString;
             tokenNumber = lookaheadNumber;
             lookaheadToken = NO_TOKEN;
         } else {
-            token = readToken();
+            currentToken = readToken();
         }
     }
 
     /// The kind of the token after the current one.
-    int lookahead() throws LuaSyntaxError {
+    int peekNextToken() throws LuaSyntaxError {
         var currentString = tokenString;
         double currentNumber = tokenNumber;
         lookaheadToken = readToken();
@@ -76,17 +76,17 @@ final class Lexer {
 
     /// Counts memory that any part of the compiler is about to allocate.
     void chargeMemory(long bytes) {
-        usedBytes += bytes;
-        if (usedBytes > allowedBytes) {
-            long nextCheckBytes = usedBytes + Math.min(usedBytes, BYTES_BETWEEN_MEMORY_CHECKS);
-            memoryCheck.beforeGrowth(nextCheckBytes, nextCheckBytes - allowedBytes);
-            allowedBytes = nextCheckBytes;
+        chargedHeapBytes += bytes;
+        if (chargedHeapBytes > grantedHeapBytes) {
+            long nextCheckBytes = chargedHeapBytes + Math.min(chargedHeapBytes, BYTES_BETWEEN_MEMORY_CHECKS);
+            memoryCheck.beforeGrowth(nextCheckBytes, nextCheckBytes - grantedHeapBytes);
+            grantedHeapBytes = nextCheckBytes;
         }
     }
 
     /// An error at the current token.
     LuaSyntaxError error(String message) {
-        return errorNear(message, token);
+        return errorNear(message, currentToken);
     }
 
     /// An error whose message does not name a token.
@@ -94,23 +94,23 @@ final class Lexer {
         return new LuaSyntaxError(DebugInfo.fromLatin1(chunkName + ":" + line + ": " + message));
     }
 
-    private LuaSyntaxError errorNear(String message, int kind) {
-        if (kind == 0) {
+    private LuaSyntaxError errorNear(String message, int nearToken) {
+        if (nearToken == 0) {
             return errorWithoutToken(message);
         }
-        String near = switch (kind) {
+        String nearText = switch (nearToken) {
             case Token.NAME, Token.STRING, Token.NUMBER -> {
                 String text = tokenText.toString(StandardCharsets.ISO_8859_1);
-                int nul = text.indexOf(0);
-                yield text.substring(0, Math.min(nul < 0 ? text.length() : nul, LuaString.EXCERPT_BYTES_MAX));
+                int nulIndex = text.indexOf(0);
+                yield text.substring(0, Math.min(nulIndex < 0 ? text.length() : nulIndex, LuaString.EXCERPT_BYTES_MAX));
             }
-            default -> Token.text(kind);
+            default -> Token.text(nearToken);
         };
-        return errorWithoutToken(message + " near '" + near + "'");
+        return errorWithoutToken(message + " near '" + nearText + "'");
     }
 
     private void advance() {
-        currentChar = position < source.length ? source[position++] & 0xff : END_OF_INPUT;
+        currentChar = sourceOffset < source.length ? source[sourceOffset++] & 0xff : END_OF_INPUT;
     }
 
     private void saveAndAdvance() {
@@ -126,7 +126,7 @@ final class Lexer {
         return true;
     }
 
-    private boolean isNewline() {
+    private boolean isAtNewline() {
         return currentChar == '\n' || currentChar == '\r';
     }
 
@@ -139,9 +139,9 @@ final class Lexer {
     }
 
     private void skipNewline() {
-        int first = currentChar;
+        int firstNewlineChar = currentChar;
         advance();
-        if (isNewline() && currentChar != first) {
+        if (isAtNewline() && currentChar != firstNewlineChar) {
             advance();
         }
         line++;
@@ -162,12 +162,12 @@ final class Lexer {
                     skipComment();
                 }
                 case '[' -> {
-                    int level = readBracketLevel();
-                    if (level >= 0) {
-                        readLongString(level, false);
+                    int bracketLevel = readBracketLevel();
+                    if (bracketLevel >= 0) {
+                        readLongString(bracketLevel, false);
                         return Token.STRING;
                     }
-                    if (level == -1) {
+                    if (bracketLevel == -1) {
                         return '[';
                     }
                     throw errorNear("invalid long string delimiter", Token.STRING);
@@ -201,13 +201,13 @@ final class Lexer {
         }
     }
 
-    private int readOptionalEqualSign(int alone, int withEqual) {
+    private int readOptionalEqualSign(int tokenIfAlone, int tokenWithEqualSign) {
         advance();
         if (currentChar != '=') {
-            return alone;
+            return tokenIfAlone;
         }
         advance();
-        return withEqual;
+        return tokenWithEqualSign;
     }
 
     private int readDotToken() throws LuaSyntaxError {
@@ -234,9 +234,9 @@ final class Lexer {
             tokenString = intern(tokenText.toByteArray(), 0, tokenText.size());
             return Token.ofWord(tokenString);
         }
-        int single = currentChar;
+        int singleCharToken = currentChar;
         advance();
-        return single;
+        return singleCharToken;
     }
 
     private void readNumber() throws LuaSyntaxError {
@@ -258,15 +258,15 @@ final class Lexer {
 
     private void skipComment() throws LuaSyntaxError {
         if (currentChar == '[') {
-            int level = readBracketLevel();
+            int bracketLevel = readBracketLevel();
             tokenText.reset();
-            if (level >= 0) {
-                readLongString(level, true);
+            if (bracketLevel >= 0) {
+                readLongString(bracketLevel, true);
                 tokenText.reset();
                 return;
             }
         }
-        while (!isNewline() && currentChar != END_OF_INPUT) {
+        while (!isAtNewline() && currentChar != END_OF_INPUT) {
             advance();
         }
     }
@@ -274,19 +274,19 @@ final class Lexer {
     /// Reads a bracket and the equal signs after it. Returns the number n of equal signs if the same bracket follows,
     /// otherwise -n - 1.
     private int readBracketLevel() {
-        int first = currentChar;
-        int count = 0;
+        int bracketChar = currentChar;
+        int equalSignCount = 0;
         saveAndAdvance();
         while (currentChar == '=') {
             saveAndAdvance();
-            count++;
+            equalSignCount++;
         }
-        return currentChar == first ? count : -count - 1;
+        return currentChar == bracketChar ? equalSignCount : -equalSignCount - 1;
     }
 
-    private void readLongString(int level, boolean isComment) throws LuaSyntaxError {
+    private void readLongString(int bracketLevel, boolean isComment) throws LuaSyntaxError {
         saveAndAdvance();
-        if (isNewline()) {
+        if (isAtNewline()) {
             skipNewline();
         }
         while (true) {
@@ -295,10 +295,11 @@ final class Lexer {
                     throw errorNear(
                             isComment ? "unfinished long comment" : "unfinished long string", Token.END_OF_SOURCE);
                 case ']' -> {
-                    if (readBracketLevel() == level) {
+                    if (readBracketLevel() == bracketLevel) {
                         saveAndAdvance();
                         if (!isComment) {
-                            tokenString = intern(tokenText.toByteArray(), 2 + level, tokenText.size() - 2 - level);
+                            tokenString = intern(
+                                    tokenText.toByteArray(), 2 + bracketLevel, tokenText.size() - 2 - bracketLevel);
                         }
                         return;
                     }
@@ -384,7 +385,7 @@ final class Lexer {
         if (existing != null) {
             return existing;
         }
-        chargeMemory((long) SYMBOL_ENTRY_BYTES + value.length());
+        chargeMemory((long) HEAP_BYTES_PER_SYMBOL + value.length());
         return value;
     }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Read-only tables are shared, so they do not count, except for the content of the table of globals. Values that only
 /// the Java variables of a host function refer to are not found; such a function reports large values with
-/// [LuaRun#holdBytes(long)].
+/// [LuaRun#adjustHostHeldBytes(long)].
 final class LiveMemory {
     private static final AtomicInteger TRAVERSAL_COUNTER = new AtomicInteger();
 
@@ -20,35 +20,35 @@ final class LiveMemory {
 
     private final ArrayDeque<LuaObject> unvisitedObjects = new ArrayDeque<>();
     private final Set<Prototype> countedPrototypes = Collections.newSetFromMap(new IdentityHashMap<>());
-    private final long bytesMax;
-    private long bytes;
+    private final long countedBytesMax;
+    private long liveBytes;
     private long tableAndStackBytes;
 
-    /// @param bytesMax counting stops above this size
-    LiveMemory(long bytesMax) {
-        this.bytesMax = bytesMax;
+    /// @param countedBytesMax counting stops above this size
+    LiveMemory(long countedBytesMax) {
+        this.countedBytesMax = countedBytesMax;
     }
 
-    long bytes() {
-        return bytes;
+    long liveBytes() {
+        return liveBytes;
     }
 
-    /// The part of [#bytes()] that is for tables and stacks.
+    /// The part of [#liveBytes()] that is for tables and stacks.
     long tableAndStackBytes() {
         return tableAndStackBytes;
     }
 
     boolean isAboveLimit() {
-        return bytes > bytesMax;
+        return liveBytes > countedBytesMax;
     }
 
     void add(long moreBytes) {
-        bytes += moreBytes;
+        liveBytes += moreBytes;
     }
 
     /// Adds the size of a table or a stack.
     void addTableOrStackBytes(long moreBytes) {
-        bytes += moreBytes;
+        liveBytes += moreBytes;
         tableAndStackBytes += moreBytes;
     }
 
@@ -61,23 +61,23 @@ final class LiveMemory {
             case LuaString string -> {
                 if (string.lastTraversalId != traversalId) {
                     string.lastTraversalId = traversalId;
-                    bytes += LuaString.OVERHEAD_BYTES + string.length();
+                    liveBytes += LuaString.OBJECT_OVERHEAD_BYTES + string.length();
                 }
             }
             case LuaObject object -> {
                 if (object.lastTraversalId != traversalId && !object.isShared()) {
                     object.lastTraversalId = traversalId;
                     unvisitedObjects.add(object);
-                    object.countSize(this);
+                    object.countOwnBytes(this);
                 }
             }
-            case KeptBytes kept -> bytes += kept.bytes();
+            case KeptBytes kept -> liveBytes += kept.bytes();
             case null, default -> {}
         }
     }
 
     /// Counts what an object refers to, even if the object itself is shared.
-    void countContentOf(LuaObject object) {
+    void enqueueContentOf(LuaObject object) {
         unvisitedObjects.add(object);
     }
 
@@ -95,7 +95,7 @@ final class LiveMemory {
         if (!countedPrototypes.add(prototype)) {
             return;
         }
-        bytes += prototype.heapBytes();
+        liveBytes += prototype.heapBytes();
         countValue(prototype.chunkName);
         for (var constant : prototype.constants) {
             countValue(constant);

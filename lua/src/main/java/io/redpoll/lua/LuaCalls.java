@@ -15,18 +15,18 @@ public final class LuaCalls {
     public static @Nullable Object[] call(LuaRun run, LuaFunction function, @Nullable Object... arguments) {
         try {
             var results = callProtected(run, function, arguments);
-            run.applyPendingSharedChange();
+            run.applyPendingSharedStateUpdate();
             return results;
         } catch (LuaError error) {
-            run.applyPendingSharedChange();
+            run.applyPendingSharedStateUpdate();
             throw error;
         }
     }
 
     private static @Nullable Object[] callProtected(LuaRun run, LuaFunction function, @Nullable Object[] arguments) {
         var coroutine = run.currentCoroutine;
-        int at = coroutine.top;
-        var savedState = new ProtectedCallState(run, at);
+        int functionIndex = coroutine.top;
+        var savedState = new ProtectedCallState(run, functionIndex);
         boolean hasReturned = false;
         try {
             coroutine.reserveStack(arguments.length + 1);
@@ -34,9 +34,9 @@ public final class LuaCalls {
             for (var argument : arguments) {
                 coroutine.push(argument);
             }
-            Interpreter.call(run, coroutine, at, Interpreter.ALL_RESULTS);
-            var results = Arrays.copyOfRange(coroutine.stack, at, coroutine.top);
-            coroutine.top = at;
+            Interpreter.call(run, coroutine, functionIndex, Interpreter.ALL_RESULTS);
+            var results = Arrays.copyOfRange(coroutine.stack, functionIndex, coroutine.top);
+            coroutine.top = functionIndex;
             hasReturned = true;
             return results;
         } catch (LuaError | StackOverflowError | OutOfMemoryError failure) {
@@ -50,26 +50,30 @@ public final class LuaCalls {
 
     /// Calls a function, or a value with a `__call` handler, from a host function. Returns the first result. A
     /// coroutine cannot yield during this call.
-    public static @Nullable Object callBack(HostCall caller, @Nullable Object function) {
+    public static @Nullable Object callFromHost(HostCall caller, @Nullable Object function) {
         caller.push(function);
         return callFunctionOnStack(caller, 0);
     }
 
-    public static @Nullable Object callBack(HostCall caller, @Nullable Object function, @Nullable Object a) {
+    public static @Nullable Object callFromHost(HostCall caller, @Nullable Object function, @Nullable Object argument) {
         caller.push(function);
-        caller.push(a);
+        caller.push(argument);
         return callFunctionOnStack(caller, 1);
     }
 
-    public static @Nullable Object callBack(
-            HostCall caller, @Nullable Object function, @Nullable Object a, @Nullable Object b) {
+    public static @Nullable Object callFromHost(
+            HostCall caller,
+            @Nullable Object function,
+            @Nullable Object firstArgument,
+            @Nullable Object secondArgument) {
         caller.push(function);
-        caller.push(a);
-        caller.push(b);
+        caller.push(firstArgument);
+        caller.push(secondArgument);
         return callFunctionOnStack(caller, 2);
     }
 
-    public static @Nullable Object callBack(HostCall caller, @Nullable Object function, @Nullable Object[] arguments) {
+    public static @Nullable Object callFromHost(
+            HostCall caller, @Nullable Object function, @Nullable Object[] arguments) {
         caller.coroutine().reserveStack(arguments.length + 1);
         caller.push(function);
         for (var argument : arguments) {
@@ -81,10 +85,10 @@ public final class LuaCalls {
     /// Calls the function that is on top of the stack with its arguments, and removes them.
     private static @Nullable Object callFunctionOnStack(HostCall caller, int argumentCount) {
         var coroutine = caller.coroutine();
-        int at = coroutine.top - argumentCount - 1;
-        Interpreter.call(caller.run(), coroutine, at, 1);
-        coroutine.top = at;
-        return coroutine.stack[at];
+        int functionIndex = coroutine.top - argumentCount - 1;
+        Interpreter.call(caller.run(), coroutine, functionIndex, 1);
+        coroutine.top = functionIndex;
+        return coroutine.stack[functionIndex];
     }
 
     /// The value at a key, using metamethods.
@@ -93,7 +97,7 @@ public final class LuaCalls {
     }
 
     /// Whether one value is less than another, using metamethods.
-    public static boolean isLess(HostCall caller, @Nullable Object a, @Nullable Object b) {
-        return Operations.isLess(caller.run(), a, b);
+    public static boolean isLess(HostCall caller, @Nullable Object left, @Nullable Object right) {
+        return Operations.isLess(caller.run(), left, right);
     }
 }

@@ -20,7 +20,7 @@ public final class LuaClosure extends LuaFunction {
     }
 
     @Override
-    void countSize(LiveMemory memory) {
+    void countOwnBytes(LiveMemory memory) {
         memory.add(heapBytes(prototype));
         memory.countCode(prototype);
     }

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 /// An error of a script, which can be any Lua value. `pcall` catches it.
 public final class LuaError extends RuntimeException {
     // Shared, because a script gets these texts without a charge.
-    private static final LuaString NO_MEMORY = LuaString.of("not enough memory");
-    private static final LuaString HANDLER_FAILED = LuaString.of("error in error handling");
+    private static final LuaString NO_MEMORY_MESSAGE = LuaString.of("not enough memory");
+    private static final LuaString HANDLER_FAILED_MESSAGE = LuaString.of("error in error handling");
 
     private final transient @Nullable Object value;
     private transient @Nullable LuaString chunkName;
@@ -25,15 +25,15 @@ public final class LuaError extends RuntimeException {
 
     /// The error for the memory limit. No handler of `xpcall` is called for it.
     static LuaError outOfMemory() {
-        return withoutHandler(NO_MEMORY);
+        return bypassingErrorHandler(NO_MEMORY_MESSAGE);
     }
 
     /// The error that is raised if an error handler itself fails.
     static LuaError ofHandlerFailure() {
-        return withoutHandler(HANDLER_FAILED);
+        return bypassingErrorHandler(HANDLER_FAILED_MESSAGE);
     }
 
-    private static LuaError withoutHandler(LuaString message) {
+    private static LuaError bypassingErrorHandler(LuaString message) {
         var error = new LuaError(message);
         error.invokesErrorHandler = false;
         return error;

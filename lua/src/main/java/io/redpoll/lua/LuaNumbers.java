@@ -8,7 +8,7 @@ public final class LuaNumbers {
     /// The digits that `%.14g` prints.
     private static final int DEFAULT_PRECISION = 14;
     /// Whole numbers below this limit have at most `DEFAULT_PRECISION` digits.
-    private static final long WHOLE_NUMBER_MAX = 100_000_000_000_000L;
+    private static final long PLAIN_INTEGER_MAX = 100_000_000_000_000L;
 
     /// NaN with its sign bit, which is the processor's result of an undefined operation.
     public static final double NEGATIVE_NAN = Double.longBitsToDouble(0xfff8_0000_0000_0000L);
@@ -31,13 +31,13 @@ public final class LuaNumbers {
 
     /// Formats a number with `%g` and this many digits, from 1 to 99.
     public static String format(double number, int precision) {
-        long whole = (long) number;
-        if (whole == number
+        long integerPart = (long) number;
+        if (integerPart == number
                 && precision == DEFAULT_PRECISION
-                && -WHOLE_NUMBER_MAX < whole
-                && whole < WHOLE_NUMBER_MAX
+                && -PLAIN_INTEGER_MAX < integerPart
+                && integerPart < PLAIN_INTEGER_MAX
                 && !isMinusZero(number)) {
-            return Long.toString(whole);
+            return Long.toString(integerPart);
         }
         if (Double.isNaN(number)) {
             return hasSignBit(number) ? "-nan" : "nan";
@@ -75,9 +75,9 @@ public final class LuaNumbers {
         for (int i = 0; i < digits.pointPosition(); i++) {
             text.append((char) digits.digitAt(i));
         }
-        if (digits.count() > digits.pointPosition()) {
+        if (digits.significantCount() > digits.pointPosition()) {
             text.append('.');
-            for (int i = digits.pointPosition(); i < digits.count(); i++) {
+            for (int i = digits.pointPosition(); i < digits.significantCount(); i++) {
                 text.append((char) digits.digitAt(i));
             }
         }
@@ -85,9 +85,9 @@ public final class LuaNumbers {
 
     private static void appendScientific(StringBuilder text, DecimalDigits digits, int exponent) {
         text.append((char) digits.digitAt(0));
-        if (digits.count() > 1) {
+        if (digits.significantCount() > 1) {
             text.append('.');
-            for (int i = 1; i < digits.count(); i++) {
+            for (int i = 1; i < digits.significantCount(); i++) {
                 text.append((char) digits.digitAt(i));
             }
         }
@@ -110,51 +110,51 @@ public final class LuaNumbers {
     /// it is not a number.
     public static @Nullable Double parse(LuaString string) {
         byte[] bytes = string.bytes();
-        var number = new NumberScan(bytes, 0, bytes.length);
-        if (!number.hasNumber()) {
+        var scan = new NumberScan(bytes, 0, bytes.length);
+        if (!scan.hasNumber()) {
             return null;
         }
-        int at = skipSpaces(bytes, number.end());
-        return at == bytes.length || bytes[at] == 0 ? Double.valueOf(number.value()) : null;
+        int endIndex = skipSpaces(bytes, scan.indexAfterNumber());
+        return endIndex == bytes.length || bytes[endIndex] == 0 ? Double.valueOf(scan.value()) : null;
     }
 
     /// Parses the whole string up to its first zero byte like `strtoul`, with optional spaces around the number. Null
     /// if it is not a number.
     static @Nullable Double parseInteger(LuaString string, int radix) {
         byte[] bytes = string.bytes();
-        int at = skipSpaces(bytes, 0);
-        boolean isNegative = at < bytes.length && bytes[at] == '-';
-        if (isNegative || (at < bytes.length && bytes[at] == '+')) {
-            at++;
+        int index = skipSpaces(bytes, 0);
+        boolean isNegative = index < bytes.length && bytes[index] == '-';
+        if (isNegative || (index < bytes.length && bytes[index] == '+')) {
+            index++;
         }
         if (radix == 16
-                && at + 2 < bytes.length
-                && bytes[at] == '0'
-                && (bytes[at + 1] | 0x20) == 'x'
-                && Character.digit(bytes[at + 2], radix) >= 0) {
-            at += 2;
+                && index + 2 < bytes.length
+                && bytes[index] == '0'
+                && (bytes[index + 1] | 0x20) == 'x'
+                && Character.digit(bytes[index + 2], radix) >= 0) {
+            index += 2;
         }
-        int from = at;
+        int firstDigitIndex = index;
         long value = 0;
         boolean isTooLarge = false;
-        for (; at < bytes.length && Character.digit(bytes[at], radix) >= 0; at++) {
-            int digit = Character.digit(bytes[at], radix);
+        for (; index < bytes.length && Character.digit(bytes[index], radix) >= 0; index++) {
+            int digit = Character.digit(bytes[index], radix);
             isTooLarge |= Long.compareUnsigned(value, Long.divideUnsigned(-1 - digit, radix)) > 0;
             value = value * radix + digit;
         }
-        int end = skipSpaces(bytes, at);
-        if (at == from || (end < bytes.length && bytes[end] != 0)) {
+        int endIndex = skipSpaces(bytes, index);
+        if (index == firstDigitIndex || (endIndex < bytes.length && bytes[endIndex] != 0)) {
             return null;
         }
         return isTooLarge ? 0x1p64 : unsignedToDouble(isNegative ? -value : value);
     }
 
-    private static int skipSpaces(byte[] bytes, int from) {
-        int at = from;
-        while (at < bytes.length && isSpace(bytes[at])) {
-            at++;
+    private static int skipSpaces(byte[] bytes, int startIndex) {
+        int index = startIndex;
+        while (index < bytes.length && isSpace(bytes[index])) {
+            index++;
         }
-        return at;
+        return index;
     }
 
     /// Converts an unsigned number of 64 bits.

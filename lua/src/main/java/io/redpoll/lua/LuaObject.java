@@ -15,7 +15,7 @@ abstract class LuaObject {
     }
 
     /// Adds the size of this object, without the values that it refers to.
-    abstract void countSize(LiveMemory memory);
+    abstract void countOwnBytes(LiveMemory memory);
 
     /// Passes each value that this object keeps alive to [LiveMemory#countValue].
     abstract void countReferences(LiveMemory memory);

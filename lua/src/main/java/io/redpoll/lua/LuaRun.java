@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /// One execution of scripts: its globals, limits and coroutines. Used by one thread at a time, except for [#stop] and
-/// [#interrupt].
+/// [#runAtNextCheckpoint].
 public final class LuaRun {
     /// The default limit of a run's live memory, in bytes.
     public static final long DEFAULT_MEMORY_BYTES_MAX = 64L << 20;
@@ -26,7 +26,7 @@ public final class LuaRun {
     private final LuaTable globals;
     private final long memoryBytesMax;
     private final ArrayList<HostCall> hostCallPool = new ArrayList<>();
-    int activeHostCalls;
+    int activeHostCallCount;
     int javaCallDepth;
     /// Number of nested compiled functions on Java's stack.
     int compiledCallDepth;
@@ -35,8 +35,8 @@ public final class LuaRun {
 
     Coroutine currentCoroutine;
     private @Nullable LuaTable stringMetatable;
-    private @Nullable Object attachment;
-    private @Nullable Runnable pendingSharedChange;
+    private @Nullable Object hostAttachment;
+    private @Nullable Runnable pendingSharedStateUpdate;
 
     /// Whether a checkpoint has anything to do. Written by any thread, read at every checkpoint.
     private volatile boolean hasCheckpointRequests;
@@ -46,18 +46,18 @@ public final class LuaRun {
     private long usedBytes;
 
     /// The bytes that counts of the live memory have removed from `usedBytes`.
-    private long unreachableBytes;
+    private long garbageBytesFound;
     /// Bytes that only the Java variables of host functions refer to.
-    long hostHeldBytes;
+    long bytesHeldByHostFunctions;
 
-    /// See [#keepFunction].
-    private List<LuaFunction> keptFunctions = List.of();
+    /// See [#retainFunction].
+    private List<LuaFunction> retainedFunctions = List.of();
 
-    private long keptFunctionBytes;
+    private long retainedFunctionBytes;
     /// When `usedBytes` exceeds this threshold, the live memory is counted again.
     private long recountThresholdBytes;
 
-    private @Nullable MemoryQuota quota;
+    private @Nullable MemoryQuota memoryQuota;
 
     /// Whether memory was refused since the quota last agreed.
     private boolean wasMemoryRefused;
@@ -76,15 +76,15 @@ public final class LuaRun {
     }
 
     /// A run for building shared tables: without limits and globals.
-    public static LuaRun forSetUp() {
+    public static LuaRun unlimitedForSetup() {
         return new LuaRun(new LuaTable(), Long.MAX_VALUE);
     }
 
     /// Makes the run ask for its memory, in addition to its own limit.
     ///
     /// @param grantedBytes how much it may use before it asks
-    public void setQuota(MemoryQuota shared, long grantedBytes) {
-        quota = shared;
+    public void setQuota(MemoryQuota sharedQuota, long grantedBytes) {
+        memoryQuota = sharedQuota;
         recountThresholdBytes = Math.min(recountThresholdBytes, grantedBytes);
     }
 
@@ -120,23 +120,23 @@ public final class LuaRun {
     }
 
     /// An object that the embedding program has attached to this run, for use by its host functions.
-    public @Nullable Object attachment() {
-        return attachment;
+    public @Nullable Object hostAttachment() {
+        return hostAttachment;
     }
 
-    public void attach(@Nullable Object value) {
-        attachment = value;
+    public void setHostAttachment(@Nullable Object value) {
+        hostAttachment = value;
     }
 
-    /// The change that [#setPendingSharedChange] has set during the present call; null if there is none.
-    public @Nullable Runnable pendingSharedChange() {
-        return pendingSharedChange;
+    /// The change that [#setPendingSharedStateUpdate] has set during the present call; null if there is none.
+    public @Nullable Runnable pendingSharedStateUpdate() {
+        return pendingSharedStateUpdate;
     }
 
     /// Sets a change of state that all runs share. It is applied when [LuaCalls#call] returns or throws a
     /// [LuaError], so that other runs never see the intermediate states. It is dropped if the run is aborted.
-    public void setPendingSharedChange(Runnable change) {
-        pendingSharedChange = change;
+    public void setPendingSharedStateUpdate(Runnable change) {
+        pendingSharedStateUpdate = change;
     }
 
     /// The metatable of all strings of this run.
@@ -153,10 +153,10 @@ public final class LuaRun {
         };
     }
 
-    void applyPendingSharedChange() {
-        if (pendingSharedChange != null) {
-            pendingSharedChange.run();
-            pendingSharedChange = null;
+    void applyPendingSharedStateUpdate() {
+        if (pendingSharedStateUpdate != null) {
+            pendingSharedStateUpdate.run();
+            pendingSharedStateUpdate = null;
         }
     }
 
@@ -168,7 +168,7 @@ public final class LuaRun {
 
     /// Runs a task on the run's own thread at its next checkpoint. Can be called from any thread; if several tasks are
     /// pending, only the last one runs.
-    public void interrupt(Runnable action) {
+    public void runAtNextCheckpoint(Runnable action) {
         interruptAction.set(action);
         hasCheckpointRequests = true;
     }
@@ -212,31 +212,32 @@ public final class LuaRun {
             usedBytes -= newBytes;
             throw LuaError.outOfMemory();
         }
-        long doubled = Math.min(memoryBytesMax, 2 * usedBytes);
-        if (quota != null
+        long doubledBytes = Math.min(memoryBytesMax, 2 * usedBytes);
+        if (memoryQuota != null
                 && usedBytes <= memoryBytesMax
-                && quota.canGrantWithoutRecount(doubled)
-                && tryResizeQuota(doubled, newBytes, usedBytes - newBytes)) {
-            recountThresholdBytes = doubled;
+                && memoryQuota.canGrantWithoutRecount(doubledBytes)
+                && tryResizeQuota(doubledBytes, newBytes, usedBytes - newBytes)) {
+            recountThresholdBytes = doubledBytes;
             return;
         }
-        long allowedBytes = wasMemoryRefused
+        long graceBytes = wasMemoryRefused
                 ? Math.clamp(recountThresholdBytes - usedBytes + newBytes, 0, OUT_OF_MEMORY_GRACE_BYTES)
                 : OUT_OF_MEMORY_GRACE_BYTES;
         hostCallPool
-                .subList(activeHostCalls, hostCallPool.size())
+                .subList(activeHostCallCount, hostCallPool.size())
                 .clear(); // an ended call still refers to its coroutine
-        var count = countLiveMemory();
-        long live = count.bytes() + hostHeldBytes + keptFunctionBytes + newBytes;
-        unreachableBytes += Math.max(0, usedBytes - live);
-        usedBytes = live;
-        long nextThresholdBytes = quota == null
+        var liveMemory = countLiveMemory();
+        long liveBytes = liveMemory.liveBytes() + bytesHeldByHostFunctions + retainedFunctionBytes + newBytes;
+        garbageBytesFound += Math.max(0, usedBytes - liveBytes);
+        usedBytes = liveBytes;
+        long nextThresholdBytes = memoryQuota == null
                 ? Math.max(memoryBytesMax, usedBytes + memoryBytesMax / 4)
                 : usedBytes + Math.max(usedBytes / 4, Math.min(memoryBytesMax, DEFAULT_MEMORY_BYTES_MAX) / 32);
-        if (usedBytes > memoryBytesMax || !tryResizeQuota(nextThresholdBytes, newBytes, count.tableAndStackBytes())) {
+        if (usedBytes > memoryBytesMax
+                || !tryResizeQuota(nextThresholdBytes, newBytes, liveMemory.tableAndStackBytes())) {
             usedBytes -= newBytes;
             recountThresholdBytes =
-                    Math.min(recountThresholdBytes, quota == null ? memoryBytesMax : usedBytes + allowedBytes);
+                    Math.min(recountThresholdBytes, memoryQuota == null ? memoryBytesMax : usedBytes + graceBytes);
             wasMemoryRefused = true;
             throw LuaError.outOfMemory();
         }
@@ -244,54 +245,55 @@ public final class LuaRun {
     }
 
     private LiveMemory countLiveMemory() {
-        var count = new LiveMemory(Long.MAX_VALUE);
-        count.countContentOf(globals);
-        keptFunctions.forEach(count::countValue);
+        var liveMemory = new LiveMemory(Long.MAX_VALUE);
+        liveMemory.enqueueContentOf(globals);
+        retainedFunctions.forEach(liveMemory::countValue);
         for (Coroutine coroutine = currentCoroutine; coroutine != null; coroutine = coroutine.resumer) {
-            count.countValue(coroutine);
+            liveMemory.countValue(coroutine);
         }
-        while (count.hasUnvisitedObjects()) {
+        while (liveMemory.hasUnvisitedObjects()) {
             checkpoint();
-            count.visitNext();
+            liveMemory.visitNext();
         }
-        return count;
+        return liveMemory;
     }
 
-    private boolean tryResizeQuota(long bytes, long newBytes, long tableAndStackBytes) {
-        boolean isGranted = quota == null || quota.tryResize(bytes, bytes - usedBytes + newBytes, tableAndStackBytes);
+    private boolean tryResizeQuota(long quotaBytes, long newBytes, long tableAndStackBytes) {
+        boolean isGranted = memoryQuota == null
+                || memoryQuota.tryResize(quotaBytes, quotaBytes - usedBytes + newBytes, tableAndStackBytes);
         wasMemoryRefused &= !isGranted;
         return isGranted;
     }
 
-    /// Like [#charge(long)], for memory that the present host function [holds][#holdBytes(long)].
+    /// Like [#charge(long)], for memory that the present host function [holds][#adjustHostHeldBytes(long)].
     public void chargeAndHold(long bytes) {
         charge(bytes);
-        holdBytes(bytes);
+        adjustHostHeldBytes(bytes);
     }
 
     /// Counts bytes that only Java variables refer to as live memory, until the present host function ends. They
     /// were already charged.
     ///
     /// @param bytes negative to release them earlier
-    public void holdBytes(long bytes) {
-        hostHeldBytes += bytes;
+    public void adjustHostHeldBytes(long bytes) {
+        bytesHeldByHostFunctions += bytes;
     }
 
     /// Counts a function that the embedding program keeps as live memory, for the rest of the run.
     ///
     /// @param moreBytes what the program keeps with it, which is charged here
-    public void keepFunction(LuaFunction function, long moreBytes) {
+    public void retainFunction(LuaFunction function, long moreBytes) {
         charge(moreBytes);
-        keptFunctionBytes += moreBytes;
-        if (keptFunctions.isEmpty()) {
-            keptFunctions = new ArrayList<>();
+        retainedFunctionBytes += moreBytes;
+        if (retainedFunctions.isEmpty()) {
+            retainedFunctions = new ArrayList<>();
         }
-        keptFunctions.add(function);
+        retainedFunctions.add(function);
     }
 
-    /// Like [#keepFunction], instead of it, for all functions at once. The list is not copied.
-    public void setKeptFunctions(List<LuaFunction> functions) {
-        keptFunctions = functions;
+    /// Like [#retainFunction], instead of it, for all functions at once. The list is not copied.
+    public void setRetainedFunctions(List<LuaFunction> functions) {
+        retainedFunctions = functions;
     }
 
     /// Bytes in use, including garbage.
@@ -302,24 +304,24 @@ public final class LuaRun {
     /// Like [#usedBytes()], including what the run cannot reach any more. A library of functions may still keep
     /// that.
     public long totalAllocatedBytes() {
-        return usedBytes + unreachableBytes;
+        return usedBytes + garbageBytesFound;
     }
 
     /// Size in bytes of the code and variables that functions keep alive.
     ///
     /// @param bytesMax counting stops above this size, because it needs memory itself
     public static long reachableBytesOf(Collection<LuaFunction> functions, long bytesMax) {
-        var count = new LiveMemory(bytesMax);
-        functions.forEach(count::countValue);
-        while (count.hasUnvisitedObjects()) {
-            count.visitNext();
+        var liveMemory = new LiveMemory(bytesMax);
+        functions.forEach(liveMemory::countValue);
+        while (liveMemory.hasUnvisitedObjects()) {
+            liveMemory.visitNext();
         }
-        return count.bytes();
+        return liveMemory.liveBytes();
     }
 
     /// Like [#charge(long)], for a string of this many bytes.
     public void chargeString(long length) {
-        charge(LuaString.OVERHEAD_BYTES + length);
+        charge(LuaString.OBJECT_OVERHEAD_BYTES + length);
     }
 
     /// Creates a string from new bytes, and counts its memory. The bytes must not be changed any more.
@@ -364,9 +366,9 @@ public final class LuaRun {
     }
 
     HostCall acquireHostCall() {
-        if (activeHostCalls == hostCallPool.size()) {
+        if (activeHostCallCount == hostCallPool.size()) {
             hostCallPool.add(new HostCall(this));
         }
-        return hostCallPool.get(activeHostCalls++);
+        return hostCallPool.get(activeHostCallCount++);
     }
 }

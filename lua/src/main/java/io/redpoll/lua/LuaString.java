@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /// A Lua string: immutable bytes without a character set.
 public final class LuaString implements Comparable<LuaString> {
     /// The memory of a string besides its bytes.
-    static final long OVERHEAD_BYTES = 40;
+    static final long OBJECT_OVERHEAD_BYTES = 40;
 
     static final int EXCERPT_BYTES_MAX = 16 << 10;
 
@@ -15,7 +15,7 @@ public final class LuaString implements Comparable<LuaString> {
 
     private final byte[] bytes;
     /// The cached hash; 0 if it was not computed yet, unless [#isHashZero].
-    private int hash;
+    private int cachedHash;
 
     private boolean isHashZero;
 
@@ -63,24 +63,24 @@ public final class LuaString implements Comparable<LuaString> {
         return bytes.clone();
     }
 
-    public void copyTo(byte[] target, int at) {
-        System.arraycopy(bytes, 0, target, at, bytes.length);
+    public void copyTo(byte[] target, int targetOffset) {
+        System.arraycopy(bytes, 0, target, targetOffset, bytes.length);
     }
 
     /// The same hash as in Redis's Lua, computed over all bytes from the last to the first. It determines the order of
     /// `pairs`.
     @Override
     public int hashCode() {
-        int value = hash;
-        if (value == 0 && !isHashZero) {
-            value = bytes.length;
+        int result = cachedHash;
+        if (result == 0 && !isHashZero) {
+            result = bytes.length;
             for (int i = bytes.length - 1; i >= 0; i--) {
-                value ^= (value << 5) + (value >>> 2) + (bytes[i] & 0xff);
+                result ^= (result << 5) + (result >>> 2) + (bytes[i] & 0xff);
             }
-            hash = value;
-            isHashZero = value == 0;
+            cachedHash = result;
+            isHashZero = result == 0;
         }
-        return value;
+        return result;
     }
 
     @Override

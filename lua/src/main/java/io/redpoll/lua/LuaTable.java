@@ -16,25 +16,25 @@ import org.jspecify.annotations.Nullable;
 /// A table belongs to one run, unless it is read-only: then all runs can share it.
 @SuppressWarnings("ReferenceEquality") // identity finds most keys, and marks the empty hash part
 public final class LuaTable extends LuaObject {
-    private static final int ARRAY_BITS_MAX = 26;
+    private static final int CAPACITY_LOG2_MAX = 26;
     private static final @Nullable Object[] NO_VALUES = new Object[0];
-    private static final @Nullable Object[] EMPTY_NODES = new Object[2];
-    private static final int[] EMPTY_NEXT_NODES = {-1};
-    private static final int OBJECT_BYTES = 64;
-    private static final int ARRAY_SLOT_BYTES = 20;
+    private static final @Nullable Object[] EMPTY_HASH_PART = new Object[2];
+    private static final int[] EMPTY_HASH_CHAIN = {-1};
+    private static final int OBJECT_OVERHEAD_BYTES = 64;
+    private static final int HEAP_BYTES_PER_ARRAY_SLOT = 20;
 
     /// Three array elements, and a boxed number each as key and as value.
-    private static final int NODE_BYTES = 44;
+    private static final int HEAP_BYTES_PER_HASH_NODE = 44;
 
     /// The array part: the values of the keys 1 to `array.length`.
     @Nullable
-    Object[] array = NO_VALUES;
+    Object[] arrayPart = NO_VALUES;
 
     /// Key and value of node i at 2i and 2i + 1.
-    private @Nullable Object[] nodes = EMPTY_NODES;
+    private @Nullable Object[] hashKeysAndValues = EMPTY_HASH_PART;
     /// The index of the next node in the same collision chain, or -1. A chain begins at the main position
     /// (ltable.c) of its keys.
-    private int[] nextNodeInChain = EMPTY_NEXT_NODES;
+    private int[] nextNodeInChain = EMPTY_HASH_CHAIN;
     /// Nodes at and above this index are in use.
     private int freeNodeSearchIndex;
 
@@ -48,18 +48,18 @@ public final class LuaTable extends LuaObject {
     public LuaTable() {}
 
     /// Creates a table with initial room, as a table constructor of Lua does.
-    public LuaTable(LuaRun run, int arrayCount, int hashCount) {
-        run.charge(OBJECT_BYTES);
-        if (arrayCount > 0 || hashCount > 0) {
-            resize(run, arrayCount, hashCount);
+    public LuaTable(LuaRun run, int arrayCapacity, int hashCapacity) {
+        run.charge(OBJECT_OVERHEAD_BYTES);
+        if (arrayCapacity > 0 || hashCapacity > 0) {
+            resize(run, arrayCapacity, hashCapacity);
         }
     }
 
     /// Creates a table of values from index 1 on. The array must not be changed any more.
     public static LuaTable of(LuaRun run, @Nullable Object[] values) {
         var table = new LuaTable();
-        run.charge(OBJECT_BYTES + slotBytes(values.length, 0));
-        table.array = values;
+        run.charge(OBJECT_OVERHEAD_BYTES + slotBytes(values.length, 0));
+        table.arrayPart = values;
         return table;
     }
 
@@ -85,32 +85,32 @@ public final class LuaTable extends LuaObject {
             case LuaString string -> get(string);
             case Double number -> get(number.doubleValue());
             case null -> null;
-            default -> valueOfNode(nodeOf(key));
+            default -> valueOfNode(findNodeIndex(key));
         };
     }
 
     public @Nullable Object get(LuaString key) {
-        var table = nodes;
-        int node = key.hashCode() & ((table.length >> 1) - 1);
+        var keysAndValues = hashKeysAndValues;
+        int nodeIndex = key.hashCode() & ((keysAndValues.length >> 1) - 1);
         do {
-            Object found = table[2 * node];
-            if (found == key || (found instanceof LuaString string && string.equals(key))) {
-                return table[2 * node + 1];
+            Object storedKey = keysAndValues[2 * nodeIndex];
+            if (storedKey == key || (storedKey instanceof LuaString string && string.equals(key))) {
+                return keysAndValues[2 * nodeIndex + 1];
             }
-            node = nextNodeInChain[node];
-        } while (node >= 0);
+            nodeIndex = nextNodeInChain[nodeIndex];
+        } while (nodeIndex >= 0);
         return null;
     }
 
     public @Nullable Object get(double key) {
         int index = (int) key;
-        return index == key ? get(index) : valueOfNode(nodeOf(key));
+        return index == key ? get(index) : valueOfNode(findNodeIndex(key));
     }
 
     public @Nullable Object get(int key) {
-        var values = array;
+        var values = arrayPart;
         int index = key - 1;
-        return index >= 0 && index < values.length ? values[index] : valueOfNode(nodeOf((double) key));
+        return index >= 0 && index < values.length ? values[index] : valueOfNode(findNodeIndex((double) key));
     }
 
     /// Sets or, with null, removes a key.
@@ -122,8 +122,8 @@ public final class LuaTable extends LuaObject {
 
     public void put(LuaRun run, int key, @Nullable Object value) {
         int index = key - 1;
-        if (index >= 0 && index < array.length && !isReadonly) {
-            array[index] = value;
+        if (index >= 0 && index < arrayPart.length && !isReadonly) {
+            arrayPart[index] = value;
         } else {
             put(run, Double.valueOf(key), value);
         }
@@ -134,18 +134,18 @@ public final class LuaTable extends LuaObject {
     }
 
     /// Changes the value of an existing key, even if the table is read-only for scripts. For the embedding program.
-    public void replace(LuaString key, @Nullable Object value) {
-        setSlot(array.length + nodeOf(key), value);
+    public void replaceExistingValue(LuaString key, @Nullable Object value) {
+        setSlot(arrayPart.length + findNodeIndex(key), value);
     }
 
     /// The result of Lua's `#` operator, a border: an index that has a value and is followed by nil, or 0.
     public int length() {
-        int high = array.length;
-        if (high > 0 && array[high - 1] == null) {
+        int high = arrayPart.length;
+        if (high > 0 && arrayPart[high - 1] == null) {
             int low = 0;
             while (high - low > 1) {
                 int middle = (low + high) >>> 1;
-                if (array[middle - 1] == null) {
+                if (arrayPart[middle - 1] == null) {
                     high = middle;
                 } else {
                     low = middle;
@@ -153,21 +153,21 @@ public final class LuaTable extends LuaObject {
             }
             return low;
         }
-        return nodes == EMPTY_NODES ? high : findBorderInHashPart(high);
+        return hashKeysAndValues == EMPTY_HASH_PART ? high : findBorderInHashPart(high);
     }
 
-    private int findBorderInHashPart(int start) {
-        long low = start;
-        long high = start + 1L;
+    private int findBorderInHashPart(int knownPresentIndex) {
+        long low = knownPresentIndex;
+        long high = knownPresentIndex + 1L;
         while (get((double) high) != null) {
             low = high;
             high *= 2;
             if (high > Integer.MAX_VALUE) {
-                int linear = 1;
-                while (get(linear) != null) {
-                    linear++;
+                int probedKey = 1;
+                while (get(probedKey) != null) {
+                    probedKey++;
                 }
-                return linear - 1;
+                return probedKey - 1;
             }
         }
         while (high - low > 1) {
@@ -183,16 +183,16 @@ public final class LuaTable extends LuaObject {
 
     /// The next slot with a value, or -1 if there is none. Begin with -1. Slots do not change as long as no new key is
     /// added.
-    public int nextSlot(int slot) {
-        int at = slot + 1;
-        for (; at < array.length; at++) {
-            if (array[at] != null) {
-                return at;
+    public int nextOccupiedSlot(int slot) {
+        int candidateSlot = slot + 1;
+        for (; candidateSlot < arrayPart.length; candidateSlot++) {
+            if (arrayPart[candidateSlot] != null) {
+                return candidateSlot;
             }
         }
-        for (int node = at - array.length; 2 * node < nodes.length; node++) {
-            if (nodes[2 * node + 1] != null) {
-                return array.length + node;
+        for (int node = candidateSlot - arrayPart.length; 2 * node < hashKeysAndValues.length; node++) {
+            if (hashKeysAndValues[2 * node + 1] != null) {
+                return arrayPart.length + node;
             }
         }
         return -1;
@@ -205,27 +205,27 @@ public final class LuaTable extends LuaObject {
         }
         if (key instanceof Double number) {
             int index = number.intValue();
-            if (index == number && index > 0 && index <= array.length) {
+            if (index == number && index > 0 && index <= arrayPart.length) {
                 return index - 1;
             }
         }
-        int node = nodeOf(key);
-        return node < 0 ? -2 : array.length + node;
+        int nodeIndex = findNodeIndex(key);
+        return nodeIndex < 0 ? -2 : arrayPart.length + nodeIndex;
     }
 
     public @Nullable Object keyAt(int slot) {
-        return slot < array.length ? Double.valueOf(slot + 1) : nodes[2 * (slot - array.length)];
+        return slot < arrayPart.length ? Double.valueOf(slot + 1) : hashKeysAndValues[2 * (slot - arrayPart.length)];
     }
 
     public @Nullable Object valueAt(int slot) {
-        return slot < array.length ? array[slot] : nodes[2 * (slot - array.length) + 1];
+        return slot < arrayPart.length ? arrayPart[slot] : hashKeysAndValues[2 * (slot - arrayPart.length) + 1];
     }
 
     void setSlot(int slot, @Nullable Object value) {
-        if (slot < array.length) {
-            array[slot] = value;
+        if (slot < arrayPart.length) {
+            arrayPart[slot] = value;
         } else {
-            nodes[2 * (slot - array.length) + 1] = value;
+            hashKeysAndValues[2 * (slot - arrayPart.length) + 1] = value;
         }
         absentMetamethodBits = 0;
     }
@@ -249,38 +249,40 @@ public final class LuaTable extends LuaObject {
     }
 
     private int insertKey(LuaRun run, Object key) {
-        int node = mainPosition(key);
-        if (nodes == EMPTY_NODES || nodes[2 * node + 1] != null || (nodes[2 * node] != null && run.isRepeatable)) {
-            int free = findFreeNode();
-            if (free < 0) {
+        int nodeIndex = mainPosition(key);
+        if (hashKeysAndValues == EMPTY_HASH_PART
+                || hashKeysAndValues[2 * nodeIndex + 1] != null
+                || (hashKeysAndValues[2 * nodeIndex] != null && run.isRepeatable)) {
+            int freeNodeIndex = findFreeNode();
+            if (freeNodeIndex < 0) {
                 rehash(run, key);
                 return findOrAddSlot(run, key);
             }
-            int other = mainPosition(Objects.requireNonNull(nodes[2 * node]));
-            if (other == node) {
-                nextNodeInChain[free] = nextNodeInChain[node];
-                nextNodeInChain[node] = free;
-                node = free;
+            int collidingNodeIndex = mainPosition(Objects.requireNonNull(hashKeysAndValues[2 * nodeIndex]));
+            if (collidingNodeIndex == nodeIndex) {
+                nextNodeInChain[freeNodeIndex] = nextNodeInChain[nodeIndex];
+                nextNodeInChain[nodeIndex] = freeNodeIndex;
+                nodeIndex = freeNodeIndex;
             } else {
-                while (nextNodeInChain[other] != node) {
-                    other = nextNodeInChain[other];
+                while (nextNodeInChain[collidingNodeIndex] != nodeIndex) {
+                    collidingNodeIndex = nextNodeInChain[collidingNodeIndex];
                 }
-                nextNodeInChain[other] = free;
-                nodes[2 * free] = nodes[2 * node];
-                nodes[2 * free + 1] = nodes[2 * node + 1];
-                nextNodeInChain[free] = nextNodeInChain[node];
-                nextNodeInChain[node] = -1;
-                nodes[2 * node + 1] = null;
+                nextNodeInChain[collidingNodeIndex] = freeNodeIndex;
+                hashKeysAndValues[2 * freeNodeIndex] = hashKeysAndValues[2 * nodeIndex];
+                hashKeysAndValues[2 * freeNodeIndex + 1] = hashKeysAndValues[2 * nodeIndex + 1];
+                nextNodeInChain[freeNodeIndex] = nextNodeInChain[nodeIndex];
+                nextNodeInChain[nodeIndex] = -1;
+                hashKeysAndValues[2 * nodeIndex + 1] = null;
             }
         }
-        nodes[2 * node] = key;
-        return array.length + node;
+        hashKeysAndValues[2 * nodeIndex] = key;
+        return arrayPart.length + nodeIndex;
     }
 
     private int findFreeNode() {
         while (freeNodeSearchIndex > 0) {
             freeNodeSearchIndex--;
-            if (nodes[2 * freeNodeSearchIndex] == null) {
+            if (hashKeysAndValues[2 * freeNodeSearchIndex] == null) {
                 return freeNodeSearchIndex;
             }
         }
@@ -288,108 +290,108 @@ public final class LuaTable extends LuaObject {
     }
 
     private int mainPosition(Object key) {
-        int count = nodes.length >> 1;
+        int nodeCount = hashKeysAndValues.length >> 1;
         return switch (key) {
-            case LuaString string -> string.hashCode() & (count - 1);
-            case Double number -> mainPosition(number.doubleValue(), count);
-            case Boolean flag -> (flag ? 1 : 0) & (count - 1);
+            case LuaString string -> string.hashCode() & (nodeCount - 1);
+            case Double number -> mainPosition(number.doubleValue(), nodeCount);
+            case Boolean flag -> (flag ? 1 : 0) & (nodeCount - 1);
             case LuaNull _ -> 0;
-            default -> System.identityHashCode(key) % ((count - 1) | 1);
+            default -> System.identityHashCode(key) % ((nodeCount - 1) | 1);
         };
     }
 
-    private static int mainPosition(double number, int count) {
+    private static int mainPosition(double number, int nodeCount) {
         if (number == 0) {
             return 0;
         }
         long bits = Double.doubleToRawLongBits(number);
-        return Integer.remainderUnsigned((int) bits + (int) (bits >>> 32), (count - 1) | 1);
+        return Integer.remainderUnsigned((int) bits + (int) (bits >>> 32), (nodeCount - 1) | 1);
     }
 
-    private @Nullable Object valueOfNode(int node) {
-        return node < 0 ? null : nodes[2 * node + 1];
+    private @Nullable Object valueOfNode(int nodeIndex) {
+        return nodeIndex < 0 ? null : hashKeysAndValues[2 * nodeIndex + 1];
     }
 
-    private int nodeOf(double number) {
-        int node = mainPosition(number, nodes.length >> 1);
+    private int findNodeIndex(double number) {
+        int nodeIndex = mainPosition(number, hashKeysAndValues.length >> 1);
         do {
-            if (nodes[2 * node] instanceof Double found && found == number) {
-                return node;
+            if (hashKeysAndValues[2 * nodeIndex] instanceof Double found && found == number) {
+                return nodeIndex;
             }
-            node = nextNodeInChain[node];
-        } while (node >= 0);
+            nodeIndex = nextNodeInChain[nodeIndex];
+        } while (nodeIndex >= 0);
         return -1;
     }
 
-    private int nodeOf(Object key) {
+    private int findNodeIndex(Object key) {
         if (key instanceof Double number) {
-            return nodeOf(number.doubleValue());
+            return findNodeIndex(number.doubleValue());
         }
-        int node = mainPosition(key);
+        int nodeIndex = mainPosition(key);
         do {
-            Object found = nodes[2 * node];
-            if (found == key || (found != null && found.equals(key))) {
-                return node;
+            Object storedKey = hashKeysAndValues[2 * nodeIndex];
+            if (storedKey == key || (storedKey != null && storedKey.equals(key))) {
+                return nodeIndex;
             }
-            node = nextNodeInChain[node];
-        } while (node >= 0);
+            nodeIndex = nextNodeInChain[nodeIndex];
+        } while (nodeIndex >= 0);
         return -1;
     }
 
     private void rehash(LuaRun run, Object newKey) {
-        int[] counts = new int[ARRAY_BITS_MAX + 1];
-        int used = countArrayKeys(counts);
-        int integers = used;
-        for (int node = 0; 2 * node < nodes.length; node++) {
-            Object key = nodes[2 * node];
-            if (key != null && nodes[2 * node + 1] != null) {
-                integers += countIfArrayIndex(key, counts);
-                used++;
+        int[] keyCountsByLog2 = new int[CAPACITY_LOG2_MAX + 1];
+        int totalKeyCount = countArrayKeys(keyCountsByLog2);
+        int integerKeyCount = totalKeyCount;
+        for (int node = 0; 2 * node < hashKeysAndValues.length; node++) {
+            Object key = hashKeysAndValues[2 * node];
+            if (key != null && hashKeysAndValues[2 * node + 1] != null) {
+                integerKeyCount += countIfArrayIndex(key, keyCountsByLog2);
+                totalKeyCount++;
             }
         }
-        integers += countIfArrayIndex(newKey, counts);
-        used++;
-        int size = 0;
-        int inArray = 0;
-        int sum = 0;
-        for (int bit = 0, power = 1; bit <= ARRAY_BITS_MAX && power / 2 < integers; bit++, power *= 2) {
-            if (counts[bit] > 0) {
-                sum += counts[bit];
-                if (sum > power / 2) {
-                    size = power;
-                    inArray = sum;
+        integerKeyCount += countIfArrayIndex(newKey, keyCountsByLog2);
+        totalKeyCount++;
+        int arrayCapacity = 0;
+        int keysInArrayPart = 0;
+        int keysUpToPower = 0;
+        for (int bit = 0, power = 1; bit <= CAPACITY_LOG2_MAX && power / 2 < integerKeyCount; bit++, power *= 2) {
+            if (keyCountsByLog2[bit] > 0) {
+                keysUpToPower += keyCountsByLog2[bit];
+                if (keysUpToPower > power / 2) {
+                    arrayCapacity = power;
+                    keysInArrayPart = keysUpToPower;
                 }
             }
-            if (sum == integers) {
+            if (keysUpToPower == integerKeyCount) {
                 break;
             }
         }
-        resize(run, size, used - inArray);
+        resize(run, arrayCapacity, totalKeyCount - keysInArrayPart);
     }
 
     /// Counts the values in the array by ranges: `counts[i]` is for the keys from 2^(i-1) + 1 to 2^i.
-    private int countArrayKeys(int[] counts) {
-        int used = 0;
-        int at = 1;
-        for (int bit = 0, power = 1; bit <= ARRAY_BITS_MAX && at <= array.length; bit++, power *= 2) {
-            int limit = Math.min(power, array.length);
-            int count = 0;
-            for (; at <= limit; at++) {
-                if (array[at - 1] != null) {
-                    count++;
+    private int countArrayKeys(int[] keyCountsByLog2) {
+        int totalKeyCount = 0;
+        int integerKey = 1;
+        for (int bit = 0, power = 1; bit <= CAPACITY_LOG2_MAX && integerKey <= arrayPart.length; bit++, power *= 2) {
+            int lastKeyOfRange = Math.min(power, arrayPart.length);
+            int keysInRange = 0;
+            for (; integerKey <= lastKeyOfRange; integerKey++) {
+                if (arrayPart[integerKey - 1] != null) {
+                    keysInRange++;
                 }
             }
-            counts[bit] += count;
-            used += count;
+            keyCountsByLog2[bit] += keysInRange;
+            totalKeyCount += keysInRange;
         }
-        return used;
+        return totalKeyCount;
     }
 
-    private static int countIfArrayIndex(Object key, int[] counts) {
+    private static int countIfArrayIndex(Object key, int[] keyCountsByLog2) {
         if (key instanceof Double number) {
             int index = number.intValue();
-            if (index == number && index > 0 && index <= 1 << ARRAY_BITS_MAX) {
-                counts[ceilLog2(index)]++;
+            if (index == number && index > 0 && index <= 1 << CAPACITY_LOG2_MAX) {
+                keyCountsByLog2[ceilLog2(index)]++;
                 return 1;
             }
         }
@@ -401,32 +403,32 @@ public final class LuaTable extends LuaObject {
     }
 
     /// Makes room for this many values in the array and in the hash table.
-    void resize(LuaRun run, int arrayCount, int hashCount) {
-        int bits = ceilLog2(Math.max(hashCount, 1));
-        if (bits > ARRAY_BITS_MAX) {
+    void resize(LuaRun run, int arrayCapacity, int hashCapacity) {
+        int hashCapacityLog2 = ceilLog2(Math.max(hashCapacity, 1));
+        if (hashCapacityLog2 > CAPACITY_LOG2_MAX) {
             throw run.error("table overflow");
         }
-        long bytes = slotBytes(arrayCount, hashCount == 0 ? 0 : 1 << bits);
-        run.charge(Math.max(0, OBJECT_BYTES + bytes - heapBytes())); // only a count finds freed memory
-        if (nodes == EMPTY_NODES && arrayCount >= array.length) {
-            allocateArrayAndHash(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
+        long newSlotBytes = slotBytes(arrayCapacity, hashCapacity == 0 ? 0 : 1 << hashCapacityLog2);
+        run.charge(Math.max(0, OBJECT_OVERHEAD_BYTES + newSlotBytes - heapBytes())); // only a count finds freed memory
+        if (hashKeysAndValues == EMPTY_HASH_PART && arrayCapacity >= arrayPart.length) {
+            allocateArrayAndHash(arrayPart, arrayCapacity, hashCapacity == 0 ? 0 : 1 << hashCapacityLog2);
             return;
         }
         // This table stays complete meanwhile, because a checkpoint may read it, or end the run.
-        var next = new LuaTable();
-        next.allocateArrayAndHash(array, arrayCount, hashCount == 0 ? 0 : 1 << bits);
-        next.reinsertEntries(run, array, nodes);
-        array = next.array;
-        nodes = next.nodes;
-        nextNodeInChain = next.nextNodeInChain;
-        freeNodeSearchIndex = next.freeNodeSearchIndex;
+        var resizedTable = new LuaTable();
+        resizedTable.allocateArrayAndHash(arrayPart, arrayCapacity, hashCapacity == 0 ? 0 : 1 << hashCapacityLog2);
+        resizedTable.reinsertEntries(run, arrayPart, hashKeysAndValues);
+        arrayPart = resizedTable.arrayPart;
+        hashKeysAndValues = resizedTable.hashKeysAndValues;
+        nextNodeInChain = resizedTable.nextNodeInChain;
+        freeNodeSearchIndex = resizedTable.freeNodeSearchIndex;
     }
 
     /// The hash table must be empty.
-    private void allocateArrayAndHash(@Nullable Object[] values, int arrayCount, int nodeCount) {
-        array = arrayCount == values.length ? values : Arrays.copyOf(values, arrayCount);
+    private void allocateArrayAndHash(@Nullable Object[] values, int arrayCapacity, int nodeCount) {
+        arrayPart = arrayCapacity == values.length ? values : Arrays.copyOf(values, arrayCapacity);
         if (nodeCount > 0) {
-            nodes = new Object[2 * nodeCount];
+            hashKeysAndValues = new Object[2 * nodeCount];
             nextNodeInChain = new int[nodeCount];
             Arrays.fill(nextNodeInChain, -1);
             freeNodeSearchIndex = nodeCount;
@@ -434,7 +436,7 @@ public final class LuaTable extends LuaObject {
     }
 
     private void reinsertEntries(LuaRun run, @Nullable Object[] oldArray, @Nullable Object[] oldNodes) {
-        for (int i = array.length; i < oldArray.length; i++) {
+        for (int i = arrayPart.length; i < oldArray.length; i++) {
             if (oldArray[i] != null) {
                 setSlot(slotForReinsertedKey(run, Double.valueOf(i + 1)), oldArray[i]);
             }
@@ -448,8 +450,8 @@ public final class LuaTable extends LuaObject {
     }
 
     /// Makes room for this many values in the array.
-    void resizeArray(LuaRun run, int arrayCount) {
-        resize(run, arrayCount, nodes == EMPTY_NODES ? 0 : nodes.length >> 1);
+    void resizeArray(LuaRun run, int arrayCapacity) {
+        resize(run, arrayCapacity, hashKeysAndValues == EMPTY_HASH_PART ? 0 : hashKeysAndValues.length >> 1);
     }
 
     private int slotForReinsertedKey(LuaRun run, Object key) {
@@ -458,8 +460,8 @@ public final class LuaTable extends LuaObject {
         return slot >= 0 ? slot : insertKey(run, key);
     }
 
-    private static long slotBytes(int arrayCount, int nodeCount) {
-        return (long) arrayCount * ARRAY_SLOT_BYTES + (long) nodeCount * NODE_BYTES;
+    private static long slotBytes(int arrayCapacity, int nodeCount) {
+        return (long) arrayCapacity * HEAP_BYTES_PER_ARRAY_SLOT + (long) nodeCount * HEAP_BYTES_PER_HASH_NODE;
     }
 
     @Override
@@ -473,7 +475,7 @@ public final class LuaTable extends LuaObject {
     }
 
     @Override
-    void countSize(LiveMemory memory) {
+    void countOwnBytes(LiveMemory memory) {
         memory.addTableOrStackBytes(heapBytes());
     }
 
@@ -481,25 +483,26 @@ public final class LuaTable extends LuaObject {
     @Override
     void countReferences(LiveMemory memory) {
         memory.countValue(metatable);
-        for (var value : array) {
+        for (var value : arrayPart) {
             memory.countValue(value);
         }
-        for (var keyOrValue : nodes) {
+        for (var keyOrValue : hashKeysAndValues) {
             memory.countValue(keyOrValue);
         }
     }
 
     /// The size of the table in bytes, without its keys and values.
     long heapBytes() {
-        return OBJECT_BYTES + slotBytes(array.length, nodes == EMPTY_NODES ? 0 : nodes.length >> 1);
+        return OBJECT_OVERHEAD_BYTES
+                + slotBytes(arrayPart.length, hashKeysAndValues == EMPTY_HASH_PART ? 0 : hashKeysAndValues.length >> 1);
     }
 
     /// A copy with the same keys, values and metatable, which is not read-only.
     public LuaTable copy() {
         var copy = new LuaTable();
-        copy.array = array.clone();
-        if (nodes != EMPTY_NODES) {
-            copy.nodes = nodes.clone();
+        copy.arrayPart = arrayPart.clone();
+        if (hashKeysAndValues != EMPTY_HASH_PART) {
+            copy.hashKeysAndValues = hashKeysAndValues.clone();
             copy.nextNodeInChain = nextNodeInChain.clone();
             copy.freeNodeSearchIndex = freeNodeSearchIndex;
         }

@@ -19,10 +19,10 @@ final class LuaText {
         };
     }
 
-    static LuaString concat(LuaString a, LuaString b) {
-        byte[] bytes = new byte[a.length() + b.length()];
-        a.copyTo(bytes, 0);
-        b.copyTo(bytes, a.length());
+    static LuaString concat(LuaString left, LuaString right) {
+        byte[] bytes = new byte[left.length() + right.length()];
+        left.copyTo(bytes, 0);
+        right.copyTo(bytes, left.length());
         return LuaString.wrap(bytes);
     }
 }

@@ -24,13 +24,15 @@ public final class LuaValues {
     }
 
     /// Equality without metamethods.
-    public static boolean rawEquals(@Nullable Object a, @Nullable Object b) {
-        if (a == b) {
-            return !(a instanceof Double number) || !number.isNaN();
+    public static boolean rawEquals(@Nullable Object left, @Nullable Object right) {
+        if (left == right) {
+            return !(left instanceof Double number) || !number.isNaN();
         }
-        if (a instanceof Double x && b instanceof Double y) {
+        if (left instanceof Double x && right instanceof Double y) {
             return x.doubleValue() == y.doubleValue();
         }
-        return a instanceof LuaString x ? b instanceof LuaString y && x.equals(y) : a instanceof Boolean && a.equals(b);
+        return left instanceof LuaString x
+                ? right instanceof LuaString y && x.equals(y)
+                : left instanceof Boolean && left.equals(right);
     }
 }

@@ -4,12 +4,12 @@ package io.redpoll.lua;
 public interface MemoryQuota {
     /// Asks that the run may use this many bytes in all. The number may be lower than before.
     ///
-    /// @param newBytes the part of them that is not allocated yet
+    /// @param bytesAboutToBeAllocated the part of them that is not allocated yet
     /// @param tableAndStackBytes the most that is for tables and stacks, which grow in the heap when they get
     ///     numbers
     /// @return false if they are not free; the quota stays as it was
-    boolean tryResize(long bytes, long newBytes, long tableAndStackBytes);
+    boolean tryResize(long quotaBytes, long bytesAboutToBeAllocated, long tableAndStackBytes);
 
     /// Whether so much is free that a run may have this many bytes without counting how many of them are garbage.
-    boolean canGrantWithoutRecount(long bytes);
+    boolean canGrantWithoutRecount(long quotaBytes);
 }

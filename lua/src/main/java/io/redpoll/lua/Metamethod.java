@@ -24,11 +24,11 @@ final class Metamethod {
     static final Metamethod METATABLE = new Metamethod("__metatable");
     static final Metamethod TOSTRING = new Metamethod("__tostring");
 
-    private final LuaString key;
+    private final LuaString metatableKey;
     private final int absenceBit;
 
-    private Metamethod(String key) {
-        this.key = LuaString.of(key);
+    private Metamethod(String metatableKey) {
+        this.metatableKey = LuaString.of(metatableKey);
         this.absenceBit = 1 << instanceCount++;
     }
 
@@ -38,7 +38,7 @@ final class Metamethod {
         if (metatable == null || (metatable.absentMetamethodBits & absenceBit) != 0) {
             return null;
         }
-        var handler = metatable.get(key);
+        var handler = metatable.get(metatableKey);
         if (handler == null) {
             metatable.absentMetamethodBits |= absenceBit;
         }

@@ -4,16 +4,16 @@ package io.redpoll.lua;
 /// with a fraction and an exponent, or `inf`, `infinity`, `nan`, `nan(…)` in any case.
 public final class NumberScan {
     private final byte[] bytes;
-    private final int limit;
+    private final int endIndex;
     private int position;
     private boolean hasNumber;
     private double value;
 
-    public NumberScan(byte[] bytes, int from, int limit) {
+    public NumberScan(byte[] bytes, int startIndex, int endIndex) {
         this.bytes = bytes;
-        this.limit = limit;
-        this.position = from;
-        scan(from);
+        this.endIndex = endIndex;
+        this.position = startIndex;
+        scan(startIndex);
     }
 
     /// Whether there is a number.
@@ -26,12 +26,12 @@ public final class NumberScan {
     }
 
     /// The index after the number; the start index if there is none.
-    public int end() {
+    public int indexAfterNumber() {
         return position;
     }
 
-    private void scan(int from) {
-        while (position < limit && LuaNumbers.isSpace(bytes[position])) {
+    private void scan(int startIndex) {
+        while (position < endIndex && LuaNumbers.isSpace(bytes[position])) {
             position++;
         }
         boolean isNegative = peek(0) == '-';
@@ -47,60 +47,60 @@ public final class NumberScan {
             parseInfOrNan();
         }
         if (!hasNumber) {
-            position = from;
+            position = startIndex;
         } else if (isNegative) {
             value = Double.isNaN(value) ? LuaNumbers.NEGATIVE_NAN : -value;
         }
     }
 
     /// The byte at this distance from the current one, 0 if there is none.
-    private int peek(int ahead) {
-        return position + ahead < limit ? bytes[position + ahead] : 0;
+    private int peek(int offset) {
+        return position + offset < endIndex ? bytes[position + offset] : 0;
     }
 
     private static boolean isDigit(int c) {
         return c >= '0' && c <= '9';
     }
 
-    private boolean hasHexDigitsAt(int from) {
-        int digits = from < limit && bytes[from] == '.' ? from + 1 : from;
-        return digits < limit && Character.digit(bytes[digits], 16) >= 0;
+    private boolean hasHexDigitsAt(int startIndex) {
+        int firstDigitIndex = startIndex < endIndex && bytes[startIndex] == '.' ? startIndex + 1 : startIndex;
+        return firstDigitIndex < endIndex && Character.digit(bytes[firstDigitIndex], 16) >= 0;
     }
 
     private void parseDecimal() {
-        int from = position;
-        long whole = 0;
+        int startIndex = position;
+        long integerPart = 0;
         while (isDigit(peek(0))) {
-            whole = whole * 10 + (peek(0) - '0');
+            integerPart = integerPart * 10 + (peek(0) - '0');
             position++;
         }
-        boolean isWhole = position - from < 16;
+        boolean isExactInteger = position - startIndex < 16;
         if (peek(0) == '.') {
-            isWhole = false;
+            isExactInteger = false;
             position++;
             while (isDigit(peek(0))) {
                 position++;
             }
         }
         if ((peek(0) | 0x20) == 'e' && skipExponent()) {
-            isWhole = false;
+            isExactInteger = false;
         }
-        value = isWhole ? whole : Double.parseDouble(decimalText(from));
+        value = isExactInteger ? integerPart : Double.parseDouble(decimalText(startIndex));
         hasNumber = true;
     }
 
-    private String decimalText(int from) {
-        return position - from > ShortenedNumber.UNSHORTENED_LENGTH_MAX
-                ? ShortenedNumber.shortenDecimal(bytes, from, position)
-                : LuaNumbers.latin1Text(bytes, from, position);
+    private String decimalText(int startIndex) {
+        return position - startIndex > ShortenedNumber.UNSHORTENED_LENGTH_MAX
+                ? ShortenedNumber.shortenDecimal(bytes, startIndex, position)
+                : LuaNumbers.latin1Text(bytes, startIndex, position);
     }
 
     private boolean skipExponent() {
-        int sign = peek(1) == '-' || peek(1) == '+' ? 1 : 0;
-        if (!isDigit(peek(1 + sign))) {
+        int signLength = peek(1) == '-' || peek(1) == '+' ? 1 : 0;
+        if (!isDigit(peek(1 + signLength))) {
             return false;
         }
-        position += 1 + sign;
+        position += 1 + signLength;
         while (isDigit(peek(0))) {
             position++;
         }
@@ -108,7 +108,7 @@ public final class NumberScan {
     }
 
     private void parseHexadecimal() {
-        int from = position;
+        int startIndex = position;
         while (Character.digit(peek(0), 16) >= 0) {
             position++;
         }
@@ -119,15 +119,15 @@ public final class NumberScan {
             }
         }
         boolean hasExponent = (peek(0) | 0x20) == 'p' && skipExponent();
-        value = Double.parseDouble(hexadecimalText(from, hasExponent));
+        value = Double.parseDouble(hexadecimalText(startIndex, hasExponent));
         hasNumber = true;
     }
 
-    private String hexadecimalText(int from, boolean hasExponent) {
-        if (position - from > ShortenedNumber.UNSHORTENED_LENGTH_MAX) {
-            return ShortenedNumber.shortenHexadecimal(bytes, from, position);
+    private String hexadecimalText(int startIndex, boolean hasExponent) {
+        if (position - startIndex > ShortenedNumber.UNSHORTENED_LENGTH_MAX) {
+            return ShortenedNumber.shortenHexadecimal(bytes, startIndex, position);
         }
-        return "0x" + LuaNumbers.latin1Text(bytes, from, position) + (hasExponent ? "" : "p0");
+        return "0x" + LuaNumbers.latin1Text(bytes, startIndex, position) + (hasExponent ? "" : "p0");
     }
 
     private void parseInfOrNan() {
@@ -156,12 +156,12 @@ public final class NumberScan {
         if (peek(0) != '(') {
             return;
         }
-        int end = 1;
-        while (Character.isLetterOrDigit(peek(end)) || peek(end) == '_') {
-            end++;
+        int closingOffset = 1;
+        while (Character.isLetterOrDigit(peek(closingOffset)) || peek(closingOffset) == '_') {
+            closingOffset++;
         }
-        if (peek(end) == ')') {
-            position += end + 1;
+        if (peek(closingOffset) == ')') {
+            position += closingOffset + 1;
         }
     }
 }

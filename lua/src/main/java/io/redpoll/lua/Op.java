@@ -46,102 +46,102 @@ final class Op {
     static final int CLOSURE = 36;
     static final int VARARG = 37;
 
-    static final int A_MAX = 255;
-    static final int C_MAX = 511;
-    static final int BX_MAX = (1 << 18) - 1;
-    static final int JUMP_MAX = BX_MAX >> 1;
+    static final int OPERAND_A_MAX = 255;
+    static final int OPERAND_C_MAX = 511;
+    static final int OPERAND_BX_MAX = (1 << 18) - 1;
+    static final int JUMP_OFFSET_MAX = OPERAND_BX_MAX >> 1;
     /// An RK operand of this value or higher refers to a constant, not to a register.
     static final int FIRST_CONSTANT_OPERAND = 256;
     /// Means no register.
-    static final int NO_REGISTER = A_MAX;
+    static final int NO_REGISTER = OPERAND_A_MAX;
 
     /// The instructions that set register A. Includes TEST, as in the reference implementation, although it sets
     /// nothing.
-    private static final long SETS_A_MASK = maskOf(
+    private static final long OPCODES_WRITING_REGISTER_A = maskOf(
             MOVE, LOADK, LOADBOOL, LOADNIL, GETUPVAL, GETGLOBAL, GETTABLE, NEWTABLE, SELF, ADD, SUB, MUL, DIV, MOD, POW,
             UNM, NOT, LEN, CONCAT, TEST, TESTSET, CALL, TAILCALL, FORLOOP, FORPREP, CLOSURE, VARARG);
-    private static final long TEST_OPERATIONS_MASK = maskOf(EQ, LT, LE, TEST, TESTSET, TFORLOOP);
+    private static final long TEST_OPCODES_MASK = maskOf(EQ, LT, LE, TEST, TESTSET, TFORLOOP);
 
     private Op() {}
 
-    private static long maskOf(int... operations) {
+    private static long maskOf(int... opcodes) {
         long bits = 0;
-        for (int operation : operations) {
+        for (int operation : opcodes) {
             bits |= 1L << operation;
         }
         return bits;
     }
 
-    static int encodeAbc(int operation, int a, int b, int c) {
-        return operation | a << 6 | c << 14 | b << 23;
+    static int encodeAbc(int opcode, int operandA, int operandB, int operandC) {
+        return opcode | operandA << 6 | operandC << 14 | operandB << 23;
     }
 
-    static int encodeAbx(int operation, int a, int bx) {
-        return operation | a << 6 | bx << 14;
+    static int encodeAbx(int opcode, int operandA, int operandBx) {
+        return opcode | operandA << 6 | operandBx << 14;
     }
 
     static int opcodeOf(int instruction) {
         return instruction & 0x3f;
     }
 
-    static int a(int instruction) {
+    static int operandA(int instruction) {
         return instruction >>> 6 & 0xff;
     }
 
-    static int b(int instruction) {
+    static int operandB(int instruction) {
         return instruction >>> 23;
     }
 
-    static int c(int instruction) {
+    static int operandC(int instruction) {
         return instruction >>> 14 & 0x1ff;
     }
 
-    static int bx(int instruction) {
+    static int operandBx(int instruction) {
         return instruction >>> 14;
     }
 
     static int jumpOffset(int instruction) {
-        return (instruction >>> 14) - JUMP_MAX;
+        return (instruction >>> 14) - JUMP_OFFSET_MAX;
     }
 
-    static int withA(int instruction, int a) {
-        return (instruction & ~(0xff << 6)) | a << 6;
+    static int withOperandA(int instruction, int operandA) {
+        return (instruction & ~(0xff << 6)) | operandA << 6;
     }
 
-    static int withB(int instruction, int b) {
-        return (instruction & ~(0x1ff << 23)) | b << 23;
+    static int withOperandB(int instruction, int operandB) {
+        return (instruction & ~(0x1ff << 23)) | operandB << 23;
     }
 
-    static int withC(int instruction, int c) {
-        return (instruction & ~(0x1ff << 14)) | c << 14;
+    static int withOperandC(int instruction, int operandC) {
+        return (instruction & ~(0x1ff << 14)) | operandC << 14;
     }
 
-    static int withJumpOffset(int instruction, int jump) {
-        return (instruction & 0x3fff) | (jump + JUMP_MAX) << 14;
+    static int withJumpOffset(int instruction, int jumpOffset) {
+        return (instruction & 0x3fff) | (jumpOffset + JUMP_OFFSET_MAX) << 14;
     }
 
     /// Whether the instruction sets register A.
-    static boolean setsA(int operation) {
-        return (SETS_A_MASK >> operation & 1) != 0;
+    static boolean writesRegisterA(int opcode) {
+        return (OPCODES_WRITING_REGISTER_A >> opcode & 1) != 0;
     }
 
     /// Whether the instruction may skip the next one, which is a jump.
-    static boolean isTest(int operation) {
-        return (TEST_OPERATIONS_MASK >> operation & 1) != 0;
+    static boolean isTest(int opcode) {
+        return (TEST_OPCODES_MASK >> opcode & 1) != 0;
     }
 
     /// Packs a size into one byte, rounded up: three bits of mantissa, five of exponent.
-    static int packSize(int size) {
+    static int packTableSize(int size) {
         int exponent = 0;
-        int rest = size;
-        while (rest >= 16) {
-            rest = (rest + 1) >> 1;
+        int mantissa = size;
+        while (mantissa >= 16) {
+            mantissa = (mantissa + 1) >> 1;
             exponent++;
         }
-        return rest < 8 ? rest : (exponent + 1) << 3 | (rest - 8);
+        return mantissa < 8 ? mantissa : (exponent + 1) << 3 | (mantissa - 8);
     }
 
-    static int unpackSize(int packed) {
+    static int unpackTableSize(int packed) {
         int exponent = packed >> 3 & 31;
         return exponent == 0 ? packed : ((packed & 7) + 8) << (exponent - 1);
     }

@@ -3,76 +3,81 @@ package io.redpoll.lua;
 /// Parses a program and generates its code in one pass.
 final class Parser {
     private final Lexer lexer;
-    private final TokenChecks tokens;
-    private final FunctionBuilder function;
+    private final TokenChecks tokenChecks;
+    private final FunctionBuilder functionBuilder;
     private final StatementParser statementParser;
 
-    /// @param level the nesting depth at which parsing starts; it counts towards the limit on syntax levels
-    Parser(LuaString source, LuaString name, int level, CompilerMemoryCheck check) {
-        this.lexer = new Lexer(source, name, check);
-        this.tokens = new TokenChecks(lexer, level);
-        this.function = new FunctionBuilder(null, lexer, name, 0);
-        this.statementParser = new StatementParser(lexer, tokens, function);
+    /// @param nestingLevel the nesting depth at which parsing starts; it counts towards the limit on syntax levels
+    Parser(LuaString source, LuaString chunkName, int nestingLevel, CompilerMemoryCheck memoryCheck) {
+        this.lexer = new Lexer(source, chunkName, memoryCheck);
+        this.tokenChecks = new TokenChecks(lexer, nestingLevel);
+        this.functionBuilder = new FunctionBuilder(null, lexer, chunkName, 0);
+        this.statementParser = new StatementParser(lexer, tokenChecks, functionBuilder);
     }
 
-    private Parser(Lexer lexer, TokenChecks tokens, FunctionBuilder function) {
+    private Parser(Lexer lexer, TokenChecks tokenChecks, FunctionBuilder functionBuilder) {
         this.lexer = lexer;
-        this.tokens = tokens;
-        this.function = function;
-        this.statementParser = new StatementParser(lexer, tokens, function);
+        this.tokenChecks = tokenChecks;
+        this.functionBuilder = functionBuilder;
+        this.statementParser = new StatementParser(lexer, tokenChecks, functionBuilder);
     }
 
     /// The main function of the text.
     Prototype parseChunk() throws LuaSyntaxError {
-        function.isVararg = true;
+        functionBuilder.isVararg = true;
         lexer.nextToken();
         statementParser.parseStatements();
-        tokens.expect(Token.END_OF_SOURCE);
-        return function.finish();
+        tokenChecks.expect(Token.END_OF_SOURCE);
+        return functionBuilder.finish();
     }
 
     /// Parses a function within another one, from its parameters to its end.
     ///
-    /// @param e set to the new closure
+    /// @param result set to the new closure
     static void parseNestedFunction(
-            Lexer lexer, TokenChecks tokens, FunctionBuilder outer, Expression e, boolean isMethod, int line)
+            Lexer lexer,
+            TokenChecks tokenChecks,
+            FunctionBuilder enclosingBuilder,
+            Expression result,
+            boolean isMethod,
+            int line)
             throws LuaSyntaxError {
-        var inner = new FunctionBuilder(outer, lexer, outer.source, line);
-        new Parser(lexer, tokens, inner).parseFunctionBody(isMethod, line);
-        outer.emitClosure(inner, inner.finish(), e);
+        var nestedBuilder = new FunctionBuilder(enclosingBuilder, lexer, enclosingBuilder.chunkName, line);
+        new Parser(lexer, tokenChecks, nestedBuilder).parseFunctionBody(isMethod, line);
+        enclosingBuilder.emitClosure(nestedBuilder, nestedBuilder.finish(), result);
     }
 
     private void parseFunctionBody(boolean isMethod, int line) throws LuaSyntaxError {
-        tokens.expectAndSkip('(');
+        tokenChecks.expectAndSkip('(');
         if (isMethod) {
-            function.declareLocal(LuaString.of("self"), 0);
-            function.activateLocals(1);
+            functionBuilder.declareLocal(LuaString.of("self"), 0);
+            functionBuilder.activateLocals(1);
         }
         parseParameters();
-        tokens.expectAndSkip(')');
+        tokenChecks.expectAndSkip(')');
         statementParser.parseStatements();
-        tokens.expectClosing(Token.END, Token.FUNCTION, line);
+        tokenChecks.expectClosing(Token.END, Token.FUNCTION, line);
     }
 
     private void parseParameters() throws LuaSyntaxError {
-        int count = 0;
-        if (lexer.token != ')') {
+        int parameterCount = 0;
+        if (lexer.currentToken != ')') {
             do {
-                switch (lexer.token) {
-                    case Token.NAME -> function.declareLocal(tokens.expectName(), count++);
+                switch (lexer.currentToken) {
+                    case Token.NAME -> functionBuilder.declareLocal(tokenChecks.expectName(), parameterCount++);
                     case Token.DOTS -> {
                         lexer.nextToken();
-                        function.declareLocal(LuaString.of("arg"), count++);
-                        function.isVararg = true;
-                        function.declaresArgLocal = true;
-                        function.needsArgTable = true;
+                        functionBuilder.declareLocal(LuaString.of("arg"), parameterCount++);
+                        functionBuilder.isVararg = true;
+                        functionBuilder.declaresArgLocal = true;
+                        functionBuilder.needsArgTable = true;
                     }
                     default -> throw lexer.error("<name> or '...' expected");
                 }
-            } while (!function.isVararg && tokens.skipIf(','));
+            } while (!functionBuilder.isVararg && tokenChecks.skipIf(','));
         }
-        function.activateLocals(count);
-        function.parameterCount = function.activeLocalCount - (function.declaresArgLocal ? 1 : 0);
-        function.reserveRegisters(function.activeLocalCount);
+        functionBuilder.activateLocals(parameterCount);
+        functionBuilder.parameterCount = functionBuilder.activeLocalCount - (functionBuilder.declaresArgLocal ? 1 : 0);
+        functionBuilder.reserveRegisters(functionBuilder.activeLocalCount);
     }
 }

@@ -7,9 +7,9 @@ final class ProtectedCallState {
     private final int callDepth;
     private final int top;
     private final int javaCallDepth;
-    private final int activeHostCalls;
+    private final int activeHostCallCount;
     private final int compiledCallDepth;
-    private final long hostHeldBytes;
+    private final long bytesHeldByHostFunctions;
 
     /// @param stackTop the top of the stack to restore if the call fails
     ProtectedCallState(LuaRun run, int stackTop) {
@@ -18,9 +18,9 @@ final class ProtectedCallState {
         this.callDepth = coroutine.callDepth;
         this.top = stackTop;
         this.javaCallDepth = run.javaCallDepth;
-        this.activeHostCalls = run.activeHostCalls;
+        this.activeHostCallCount = run.activeHostCallCount;
         this.compiledCallDepth = run.compiledCallDepth;
-        this.hostHeldBytes = run.hostHeldBytes;
+        this.bytesHeldByHostFunctions = run.bytesHeldByHostFunctions;
     }
 
     /// Converts a Java exception to an error of the script, with its position. The frames must be the same as when it
@@ -29,18 +29,18 @@ final class ProtectedCallState {
     /// @throws LuaStopped if the run is stopped while the memory of the message is counted
     LuaError toLuaError(Throwable failure) {
         var error = switch (failure) {
-            case LuaError own -> run.chargeError(own);
+            case LuaError luaError -> run.chargeError(luaError);
             case OutOfMemoryError _ -> LuaError.outOfMemory();
             default -> run.chargeError(run.error("stack overflow"));
         };
-        var at = run.currentCoroutine;
-        var frame = at.currentFrame();
-        if (!frame.isLua() && at.callDepth > 0) {
-            frame = at.frames[at.callDepth - 1];
+        var failedCoroutine = run.currentCoroutine;
+        var frame = failedCoroutine.currentFrame();
+        if (!frame.isLua() && failedCoroutine.callDepth > 0) {
+            frame = failedCoroutine.frames[failedCoroutine.callDepth - 1];
         }
         var prototype = frame.prototype;
         if (prototype != null) {
-            error.setPositionIfAbsent(prototype.chunkName, prototype.lines[frame.pc - 1]);
+            error.setPositionIfAbsent(prototype.chunkName, prototype.sourceLinesByPc[frame.pc - 1]);
         }
         return error;
     }
@@ -50,8 +50,8 @@ final class ProtectedCallState {
         run.currentCoroutine = coroutine;
         coroutine.unwind(callDepth, top);
         run.javaCallDepth = javaCallDepth;
-        run.activeHostCalls = activeHostCalls;
+        run.activeHostCallCount = activeHostCallCount;
         run.compiledCallDepth = compiledCallDepth;
-        run.hostHeldBytes = hostHeldBytes;
+        run.bytesHeldByHostFunctions = bytesHeldByHostFunctions;
     }
 }

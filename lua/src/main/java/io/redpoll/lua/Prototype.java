@@ -13,16 +13,16 @@ final class Prototype {
     final boolean isVararg;
     /// Whether calls create a table `arg` with the variable arguments, as in Lua 5.0.
     final boolean needsArgTable;
-    final int stackSize;
-    final int[] code;
-    final int[] lines;
+    final int registerCount;
+    final int[] instructions;
+    final int[] sourceLinesByPc;
     final @Nullable Object[] constants;
     final Prototype[] nestedFunctions;
     final Local[] locals;
     final LuaString[] upvalueNames;
 
     /// The approximate memory of a function without instructions, including its [FunctionProfile].
-    static final int OBJECT_BYTES = 200;
+    static final int OBJECT_OVERHEAD_BYTES = 200;
 
     Prototype(
             LuaString chunkName,
@@ -30,9 +30,9 @@ final class Prototype {
             int parameterCount,
             boolean isVararg,
             boolean needsArgTable,
-            int stackSize,
-            int[] code,
-            int[] lines,
+            int registerCount,
+            int[] instructions,
+            int[] sourceLinesByPc,
             @Nullable Object[] constants,
             Prototype[] nestedFunctions,
             Local[] locals,
@@ -42,9 +42,9 @@ final class Prototype {
         this.parameterCount = parameterCount;
         this.isVararg = isVararg;
         this.needsArgTable = needsArgTable;
-        this.stackSize = stackSize;
-        this.code = code;
-        this.lines = lines;
+        this.registerCount = registerCount;
+        this.instructions = instructions;
+        this.sourceLinesByPc = sourceLinesByPc;
         this.constants = constants;
         this.nestedFunctions = nestedFunctions;
         this.locals = locals;
@@ -53,8 +53,8 @@ final class Prototype {
 
     /// The approximate size of the function in bytes, without the values of its constants.
     long heapBytes() {
-        return OBJECT_BYTES
-                + 8L * code.length
+        return OBJECT_OVERHEAD_BYTES
+                + 8L * instructions.length
                 + 24L * constants.length
                 + 40L * locals.length
                 + 16L * upvalueNames.length;
@@ -62,13 +62,13 @@ final class Prototype {
 
     /// The name of the n-th local variable that is in scope at an instruction, counted from 1; null if there are fewer.
     @Nullable
-    LuaString localName(int number, int pc) {
-        int left = number;
+    LuaString localName(int localNumber, int pc) {
+        int localsToSkip = localNumber;
         for (var local : locals) {
             if (local.startPc > pc) {
                 break;
             }
-            if (pc < local.endPc && --left == 0) {
+            if (pc < local.endPc && --localsToSkip == 0) {
                 return local.name;
             }
         }

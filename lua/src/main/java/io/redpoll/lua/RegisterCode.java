@@ -35,134 +35,134 @@ final class RegisterCode {
     static final int FIRST_NUMBER_LOCAL = 9;
 
     private final Prototype prototype;
-    private final RegisterTypes types;
-    private final CodeBuilder bytecode;
+    private final RegisterTypes registerTypes;
+    private final CodeBuilder jvmCode;
 
-    RegisterCode(Prototype prototype, RegisterTypes types, CodeBuilder builder) {
+    RegisterCode(Prototype prototype, RegisterTypes registerTypes, CodeBuilder builder) {
         this.prototype = prototype;
-        this.types = types;
-        this.bytecode = builder;
+        this.registerTypes = registerTypes;
+        this.jvmCode = builder;
     }
 
     /// Generates code that loads the values which the method keeps in variables.
-    void loadFrame() {
-        reloadStack();
-        bytecode.aload(CLOSURE_LOCAL)
+    void emitPrologue() {
+        emitReloadStack();
+        jvmCode.aload(CLOSURE_LOCAL)
                 .getfield(CD_CLOSURE, "prototype", CD_PROTOTYPE)
                 .getfield(CD_PROTOTYPE, "constants", CD_OBJECTS)
                 .astore(CONSTANTS_LOCAL);
-        bytecode.aload(FRAME_LOCAL).getfield(CD_FRAME, "base", CD_int).istore(BASE_LOCAL);
-        bytecode.aconst_null().astore(TEMPORARY_LOCAL);
+        jvmCode.aload(FRAME_LOCAL).getfield(CD_FRAME, "base", CD_int).istore(BASE_LOCAL);
+        jvmCode.aconst_null().astore(TEMPORARY_LOCAL);
     }
 
     /// Generates code that loads the stack's array again, because a call may have replaced it.
-    void reloadStack() {
-        bytecode.aload(COROUTINE_LOCAL)
+    void emitReloadStack() {
+        jvmCode.aload(COROUTINE_LOCAL)
                 .getfield(CD_COROUTINE, "stack", CD_OBJECTS)
                 .astore(STACK_LOCAL);
     }
 
     /// The Java variable for the number in a register.
-    static int numberLocal(int register) {
+    static int jvmLocalForNumber(int register) {
         return FIRST_NUMBER_LOCAL + 2 * register;
     }
 
     void emitUnbox() {
-        bytecode.checkcast(CD_Double).invokevirtual(CD_Double, "doubleValue", MethodTypeDesc.of(CD_double));
+        jvmCode.checkcast(CD_Double).invokevirtual(CD_Double, "doubleValue", MethodTypeDesc.of(CD_double));
     }
 
     void emitBox() {
-        bytecode.invokestatic(CD_Double, "valueOf", MethodTypeDesc.of(CD_Double, CD_double));
+        jvmCode.invokestatic(CD_Double, "valueOf", MethodTypeDesc.of(CD_Double, CD_double));
     }
 
     void loadStackArrayAndIndex(int register) {
-        bytecode.aload(STACK_LOCAL).iload(BASE_LOCAL).loadConstant(register).iadd();
+        jvmCode.aload(STACK_LOCAL).iload(BASE_LOCAL).loadConstant(register).iadd();
     }
 
-    void loadSlot(int register) {
+    void emitLoadSlot(int register) {
         loadStackArrayAndIndex(register);
-        bytecode.aaload();
+        jvmCode.aaload();
     }
 
     /// Generates code that stores the object on top of Java's stack in a register.
-    void storeSlot(int register) {
-        bytecode.astore(TEMPORARY_LOCAL);
+    void emitStoreSlot(int register) {
+        jvmCode.astore(TEMPORARY_LOCAL);
         loadStackArrayAndIndex(register);
-        bytecode.aload(TEMPORARY_LOCAL).aastore();
+        jvmCode.aload(TEMPORARY_LOCAL).aastore();
     }
 
     /// Generates code that stores the number on top of Java's stack in a register.
-    void storeNumber(int register) {
-        if (types.isCaptured(register)) {
+    void emitStoreNumber(int register) {
+        if (registerTypes.isCaptured(register)) {
             emitBox();
-            storeSlot(register);
+            emitStoreSlot(register);
         } else {
-            bytecode.dstore(numberLocal(register));
+            jvmCode.dstore(jvmLocalForNumber(register));
         }
     }
 
-    void storeBoxed(int register) {
-        bytecode.dload(numberLocal(register));
+    void emitStoreBoxed(int register) {
+        jvmCode.dload(jvmLocalForNumber(register));
         emitBox();
-        storeSlot(register);
+        emitStoreSlot(register);
     }
 
-    /// Like [#storeBoxed(int)], for code that runs after a call, which may have replaced the stack's array.
+    /// Like [#emitStoreBoxed(int)], for code that runs after a call, which may have replaced the stack's array.
     void storeBoxedAfterCall(int register) {
-        bytecode.aload(COROUTINE_LOCAL)
+        jvmCode.aload(COROUTINE_LOCAL)
                 .getfield(CD_COROUTINE, "stack", CD_OBJECTS)
                 .iload(BASE_LOCAL)
                 .loadConstant(register)
                 .iadd();
-        bytecode.dload(numberLocal(register));
+        jvmCode.dload(jvmLocalForNumber(register));
         emitBox();
-        bytecode.aastore();
+        jvmCode.aastore();
     }
 
     /// Generates code that stores numbers in the coroutine's stack, for instance as arguments of a call.
-    void spillNumbers(int pc, int from, int to) {
-        for (int register = from; register < Math.min(to, prototype.stackSize); register++) {
-            if (types.isNumber(pc, register)) {
-                storeBoxed(register);
+    void spillNumbers(int pc, int firstRegister, int endRegister) {
+        for (int register = firstRegister; register < Math.min(endRegister, prototype.registerCount); register++) {
+            if (registerTypes.isNumber(pc, register)) {
+                emitStoreBoxed(register);
             }
         }
     }
 
     void spillLiveNumbers(int pc) {
-        for (int register = 0; register < prototype.stackSize; register++) {
-            if (types.isNumber(pc, register) && types.isLive(pc, register)) {
-                storeBoxed(register);
+        for (int register = 0; register < prototype.registerCount; register++) {
+            if (registerTypes.isNumber(pc, register) && registerTypes.isLive(pc, register)) {
+                emitStoreBoxed(register);
             }
         }
     }
 
-    void loadOperand(int pc, int operand) {
+    void emitLoadOperand(int pc, int operand) {
         if (operand >= Op.FIRST_CONSTANT_OPERAND) {
-            loadConstant(operand - Op.FIRST_CONSTANT_OPERAND);
-        } else if (types.isNumber(pc, operand)) {
-            bytecode.dload(numberLocal(operand));
+            emitLoadConstant(operand - Op.FIRST_CONSTANT_OPERAND);
+        } else if (registerTypes.isNumber(pc, operand)) {
+            jvmCode.dload(jvmLocalForNumber(operand));
             emitBox();
         } else {
-            loadSlot(operand);
+            emitLoadSlot(operand);
         }
     }
 
-    void loadConstant(int index) {
-        bytecode.aload(CONSTANTS_LOCAL).loadConstant(index).aaload();
+    void emitLoadConstant(int constantIndex) {
+        jvmCode.aload(CONSTANTS_LOCAL).loadConstant(constantIndex).aaload();
     }
 
-    void loadNumber(int operand) {
+    void emitLoadNumber(int operand) {
         if (operand >= Op.FIRST_CONSTANT_OPERAND) {
-            bytecode.loadConstant(
+            jvmCode.loadConstant(
                     (double) (Double) Objects.requireNonNull(prototype.constants[operand - Op.FIRST_CONSTANT_OPERAND]));
         } else {
-            bytecode.dload(numberLocal(operand));
+            jvmCode.dload(jvmLocalForNumber(operand));
         }
     }
 
-    void loadString(int constant) {
-        loadConstant(constant);
-        bytecode.checkcast(CD_STRING);
+    void emitLoadString(int constantIndex) {
+        emitLoadConstant(constantIndex);
+        jvmCode.checkcast(CD_STRING);
     }
 
     boolean isStringConstant(int operand) {
@@ -170,33 +170,33 @@ final class RegisterCode {
                 && prototype.constants[operand - Op.FIRST_CONSTANT_OPERAND] instanceof LuaString;
     }
 
-    void loadBoolean(boolean value) {
-        bytecode.getstatic(ConstantDescs.CD_Boolean, value ? "TRUE" : "FALSE", ConstantDescs.CD_Boolean);
+    void emitLoadBoolean(boolean value) {
+        jvmCode.getstatic(ConstantDescs.CD_Boolean, value ? "TRUE" : "FALSE", ConstantDescs.CD_Boolean);
     }
 
-    void emitMove(int pc, int to, int from) {
-        if (types.isNumber(pc, from)) {
-            bytecode.dload(numberLocal(from));
-            storeNumber(to);
+    void emitMove(int pc, int targetRegister, int sourceRegister) {
+        if (registerTypes.isNumber(pc, sourceRegister)) {
+            jvmCode.dload(jvmLocalForNumber(sourceRegister));
+            emitStoreNumber(targetRegister);
         } else {
-            loadSlot(from);
-            storeSlot(to);
+            emitLoadSlot(sourceRegister);
+            emitStoreSlot(targetRegister);
         }
     }
 
-    void loadUpvalue(int index) {
-        bytecode.aload(CLOSURE_LOCAL)
+    void emitLoadUpvalue(int upvalueIndex) {
+        jvmCode.aload(CLOSURE_LOCAL)
                 .getfield(CD_CLOSURE, "upvalues", CD_UPVALUE.arrayType())
-                .loadConstant(index)
+                .loadConstant(upvalueIndex)
                 .aaload();
     }
 
     void emitSetPc(int pc) {
-        bytecode.aload(FRAME_LOCAL).loadConstant(pc + 1).putfield(CD_FRAME, "pc", CD_int);
+        jvmCode.aload(FRAME_LOCAL).loadConstant(pc + 1).putfield(CD_FRAME, "pc", CD_int);
     }
 
     void emitSetTop(int register) {
-        bytecode.aload(COROUTINE_LOCAL)
+        jvmCode.aload(COROUTINE_LOCAL)
                 .iload(BASE_LOCAL)
                 .loadConstant(register)
                 .iadd()
@@ -204,17 +204,17 @@ final class RegisterCode {
     }
 
     void emitRestoreTop() {
-        bytecode.aload(COROUTINE_LOCAL)
+        jvmCode.aload(COROUTINE_LOCAL)
                 .aload(FRAME_LOCAL)
                 .getfield(CD_FRAME, "top", CD_int)
                 .putfield(CD_COROUTINE, "top", CD_int);
     }
 
     void index(int register) {
-        bytecode.iload(BASE_LOCAL).loadConstant(register).iadd();
+        jvmCode.iload(BASE_LOCAL).loadConstant(register).iadd();
     }
 
-    void invokeStatic(ClassDesc owner, String name, ClassDesc result, ClassDesc... parameters) {
-        bytecode.invokestatic(owner, name, MethodTypeDesc.of(result, parameters));
+    void emitInvokeStatic(ClassDesc owner, String methodName, ClassDesc returnType, ClassDesc... parameterTypes) {
+        jvmCode.invokestatic(owner, methodName, MethodTypeDesc.of(returnType, parameterTypes));
     }
 }

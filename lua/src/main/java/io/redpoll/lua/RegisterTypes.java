@@ -9,7 +9,7 @@ import java.util.BitSet;
 /// A register is a number if on every path it was set by arithmetic on numbers, by a numeric loop or from a constant.
 /// Registers that closures capture are not analysed.
 final class RegisterTypes {
-    private final int[] code;
+    private final int[] instructions;
     private final Prototype prototype;
     private final int registerCount;
     private final BitSet capturedRegisters = new BitSet();
@@ -19,10 +19,10 @@ final class RegisterTypes {
 
     RegisterTypes(Prototype prototype) {
         this.prototype = prototype;
-        this.code = prototype.code;
-        this.registerCount = prototype.stackSize;
-        this.numberRegistersByPc = new BitSet[code.length];
-        this.liveRegistersByPc = new BitSet[code.length];
+        this.instructions = prototype.instructions;
+        this.registerCount = prototype.registerCount;
+        this.numberRegistersByPc = new BitSet[instructions.length];
+        this.liveRegistersByPc = new BitSet[instructions.length];
         findCapturedRegisters();
         findNumberRegisters();
         findLiveRegisters();
@@ -45,11 +45,11 @@ final class RegisterTypes {
     }
 
     private void findCapturedRegisters() {
-        for (int pc = 0; pc < code.length; pc = nextPc(pc)) {
-            if (Op.opcodeOf(code[pc]) == Op.CLOSURE) {
+        for (int pc = 0; pc < instructions.length; pc = nextPc(pc)) {
+            if (Op.opcodeOf(instructions[pc]) == Op.CLOSURE) {
                 for (int at = pc + 1; at < nextPc(pc); at++) {
-                    if (Op.opcodeOf(code[at]) == Op.MOVE) {
-                        capturedRegisters.set(Op.b(code[at]));
+                    if (Op.opcodeOf(instructions[at]) == Op.MOVE) {
+                        capturedRegisters.set(Op.operandB(instructions[at]));
                     }
                 }
             }
@@ -58,21 +58,21 @@ final class RegisterTypes {
 
     /// The index of the next instruction. Skips the extra words that follow CLOSURE and SETLIST.
     int nextPc(int pc) {
-        int instruction = code[pc];
+        int instruction = instructions[pc];
         return switch (Op.opcodeOf(instruction)) {
-            case Op.CLOSURE -> pc + 1 + prototype.nestedFunctions[Op.bx(instruction)].upvalueNames.length;
-            case Op.SETLIST -> Op.c(instruction) == 0 ? pc + 2 : pc + 1;
+            case Op.CLOSURE -> pc + 1 + prototype.nestedFunctions[Op.operandBx(instruction)].upvalueNames.length;
+            case Op.SETLIST -> Op.operandC(instruction) == 0 ? pc + 2 : pc + 1;
             default -> pc + 1;
         };
     }
 
-    private int[] successors(int pc) {
-        int instruction = code[pc];
+    private int[] successorPcs(int pc) {
+        int instruction = instructions[pc];
         return switch (Op.opcodeOf(instruction)) {
             case Op.JMP, Op.FORPREP -> new int[] {pc + 1 + Op.jumpOffset(instruction)};
             case Op.FORLOOP -> new int[] {pc + 1, pc + 1 + Op.jumpOffset(instruction)};
             case Op.EQ, Op.LT, Op.LE, Op.TEST, Op.TESTSET, Op.TFORLOOP -> new int[] {pc + 1, pc + 2};
-            case Op.LOADBOOL -> new int[] {Op.c(instruction) == 0 ? pc + 1 : pc + 2};
+            case Op.LOADBOOL -> new int[] {Op.operandC(instruction) == 0 ? pc + 1 : pc + 2};
             case Op.RETURN, Op.TAILCALL -> new int[0];
             default -> new int[] {nextPc(pc)};
         };
@@ -80,69 +80,72 @@ final class RegisterTypes {
 
     private void findNumberRegisters() {
         numberRegistersByPc[0] = new BitSet();
-        var pending = new ArrayDeque<Integer>();
-        pending.add(0);
-        while (!pending.isEmpty()) {
-            int pc = pending.remove();
-            for (int next : successors(pc)) {
-                var out = numberRegistersAfter(pc, next);
-                var existing = numberRegistersByPc[next];
-                if (existing == null) {
-                    numberRegistersByPc[next] = out;
-                    pending.add(next);
+        var pendingPcs = new ArrayDeque<Integer>();
+        pendingPcs.add(0);
+        while (!pendingPcs.isEmpty()) {
+            int pc = pendingPcs.remove();
+            for (int next : successorPcs(pc)) {
+                var numberRegisters = numberRegistersAfter(pc, next);
+                var knownNumberRegisters = numberRegistersByPc[next];
+                if (knownNumberRegisters == null) {
+                    numberRegistersByPc[next] = numberRegisters;
+                    pendingPcs.add(next);
                 } else {
-                    int before = existing.cardinality();
-                    existing.and(out);
-                    if (existing.cardinality() != before) {
-                        pending.add(next);
+                    int countBefore = knownNumberRegisters.cardinality();
+                    knownNumberRegisters.and(numberRegisters);
+                    if (knownNumberRegisters.cardinality() != countBefore) {
+                        pendingPcs.add(next);
                     }
                 }
             }
         }
     }
 
-    /// The registers that hold numbers after the instruction at `pc`, if execution continues at `next`.
-    BitSet numberRegistersAfter(int pc, int next) {
-        var out = (BitSet) numberRegistersByPc[pc].clone();
-        int instruction = code[pc];
-        int a = Op.a(instruction);
+    /// The registers that hold numbers after the instruction at `pc`, if execution continues at `successorPc`.
+    BitSet numberRegistersAfter(int pc, int successorPc) {
+        var numberRegisters = (BitSet) numberRegistersByPc[pc].clone();
+        int instruction = instructions[pc];
+        int operandA = Op.operandA(instruction);
         switch (Op.opcodeOf(instruction)) {
-            case Op.MOVE -> out.set(a, numberRegistersByPc[pc].get(Op.b(instruction)));
-            case Op.LOADK -> out.set(a, prototype.constants[Op.bx(instruction)] instanceof Double);
-            case Op.LOADNIL -> out.clear(a, Op.b(instruction) + 1);
+            case Op.MOVE -> numberRegisters.set(operandA, numberRegistersByPc[pc].get(Op.operandB(instruction)));
+            case Op.LOADK ->
+                numberRegisters.set(operandA, prototype.constants[Op.operandBx(instruction)] instanceof Double);
+            case Op.LOADNIL -> numberRegisters.clear(operandA, Op.operandB(instruction) + 1);
             case Op.LOADBOOL, Op.GETUPVAL, Op.GETGLOBAL, Op.GETTABLE, Op.NEWTABLE, Op.NOT, Op.LEN, Op.CLOSURE ->
-                out.clear(a);
+                numberRegisters.clear(operandA);
             case Op.CONCAT -> {
-                out.clear(Op.b(instruction), Op.c(instruction) + 1);
-                out.clear(a);
+                numberRegisters.clear(Op.operandB(instruction), Op.operandC(instruction) + 1);
+                numberRegisters.clear(operandA);
             }
-            case Op.SELF -> out.clear(a, a + 2);
+            case Op.SELF -> numberRegisters.clear(operandA, operandA + 2);
             case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW ->
-                out.set(a, isNumberOperand(pc, Op.b(instruction)) && isNumberOperand(pc, Op.c(instruction)));
-            case Op.UNM -> out.set(a, numberRegistersByPc[pc].get(Op.b(instruction)));
+                numberRegisters.set(
+                        operandA,
+                        isNumberOperand(pc, Op.operandB(instruction)) && isNumberOperand(pc, Op.operandC(instruction)));
+            case Op.UNM -> numberRegisters.set(operandA, numberRegistersByPc[pc].get(Op.operandB(instruction)));
             case Op.TESTSET -> {
-                if (next == pc + 1) {
-                    out.set(a, numberRegistersByPc[pc].get(Op.b(instruction)));
+                if (successorPc == pc + 1) {
+                    numberRegisters.set(operandA, numberRegistersByPc[pc].get(Op.operandB(instruction)));
                 }
             }
-            case Op.CALL -> out.clear(a, registerCount);
-            case Op.VARARG -> out.clear(a, varargEnd(instruction));
-            case Op.TFORLOOP -> out.clear(a + 2, registerCount);
-            case Op.FORPREP -> out.set(a, a + 3);
+            case Op.CALL -> numberRegisters.clear(operandA, registerCount);
+            case Op.VARARG -> numberRegisters.clear(operandA, varargEndRegister(instruction));
+            case Op.TFORLOOP -> numberRegisters.clear(operandA + 2, registerCount);
+            case Op.FORPREP -> numberRegisters.set(operandA, operandA + 3);
             case Op.FORLOOP -> {
-                if (next != pc + 1) {
-                    out.set(a + 3);
+                if (successorPc != pc + 1) {
+                    numberRegisters.set(operandA + 3);
                 }
             }
             default -> {}
         }
-        out.andNot(capturedRegisters);
-        return out;
+        numberRegisters.andNot(capturedRegisters);
+        return numberRegisters;
     }
 
     /// The first register that VARARG does not write. Unlike a call, it may write to a variable below other ones.
-    private int varargEnd(int instruction) {
-        return Op.b(instruction) == 0 ? registerCount : Op.a(instruction) + Op.b(instruction) - 1;
+    private int varargEndRegister(int instruction) {
+        return Op.operandB(instruction) == 0 ? registerCount : Op.operandA(instruction) + Op.operandB(instruction) - 1;
     }
 
     boolean isNumberOperand(int pc, int operand) {
@@ -152,17 +155,17 @@ final class RegisterTypes {
     }
 
     private void findLiveRegisters() {
-        for (int pc = 0; pc < code.length; pc++) {
+        for (int pc = 0; pc < instructions.length; pc++) {
             liveRegistersByPc[pc] = new BitSet();
         }
         boolean hasChanged = true;
         while (hasChanged) {
             hasChanged = false;
-            for (int pc = code.length - 1; pc >= 0; pc--) {
+            for (int pc = instructions.length - 1; pc >= 0; pc--) {
                 if (isReachable(pc)) {
-                    var before = liveRegistersBefore(pc);
-                    if (!before.equals(liveRegistersByPc[pc])) {
-                        liveRegistersByPc[pc] = before;
+                    var liveRegisters = liveRegistersBefore(pc);
+                    if (!liveRegisters.equals(liveRegistersByPc[pc])) {
+                        liveRegistersByPc[pc] = liveRegisters;
                         hasChanged = true;
                     }
                 }
@@ -171,68 +174,71 @@ final class RegisterTypes {
     }
 
     private BitSet liveRegistersBefore(int pc) {
-        var before = new BitSet();
-        for (int next : successors(pc)) {
-            before.or(liveRegistersByPc[next]);
+        var liveRegisters = new BitSet();
+        for (int next : successorPcs(pc)) {
+            liveRegisters.or(liveRegistersByPc[next]);
         }
-        int instruction = code[pc];
-        int a = Op.a(instruction);
-        int b = Op.b(instruction);
-        int c = Op.c(instruction);
+        int instruction = instructions[pc];
+        int operandA = Op.operandA(instruction);
+        int operandB = Op.operandB(instruction);
+        int operandC = Op.operandC(instruction);
         switch (Op.opcodeOf(instruction)) {
             case Op.MOVE, Op.UNM, Op.NOT, Op.LEN -> {
-                before.clear(a);
-                before.set(b);
+                liveRegisters.clear(operandA);
+                liveRegisters.set(operandB);
             }
-            case Op.LOADK, Op.LOADBOOL, Op.GETUPVAL, Op.GETGLOBAL, Op.NEWTABLE, Op.CLOSURE -> before.clear(a);
-            case Op.LOADNIL -> before.clear(a, b + 1);
+            case Op.LOADK, Op.LOADBOOL, Op.GETUPVAL, Op.GETGLOBAL, Op.NEWTABLE, Op.CLOSURE ->
+                liveRegisters.clear(operandA);
+            case Op.LOADNIL -> liveRegisters.clear(operandA, operandB + 1);
             case Op.GETTABLE -> {
-                before.clear(a);
-                before.set(b);
-                markOperandLive(before, c);
+                liveRegisters.clear(operandA);
+                liveRegisters.set(operandB);
+                markOperandLive(liveRegisters, operandC);
             }
             case Op.SELF -> {
-                before.clear(a, a + 2);
-                before.set(b);
-                markOperandLive(before, c);
+                liveRegisters.clear(operandA, operandA + 2);
+                liveRegisters.set(operandB);
+                markOperandLive(liveRegisters, operandC);
             }
-            case Op.SETGLOBAL, Op.SETUPVAL, Op.TEST -> before.set(a);
+            case Op.SETGLOBAL, Op.SETUPVAL, Op.TEST -> liveRegisters.set(operandA);
             case Op.SETTABLE -> {
-                before.set(a);
-                markOperandLive(before, b);
-                markOperandLive(before, c);
+                liveRegisters.set(operandA);
+                markOperandLive(liveRegisters, operandB);
+                markOperandLive(liveRegisters, operandC);
             }
             case Op.ADD, Op.SUB, Op.MUL, Op.DIV, Op.MOD, Op.POW -> {
-                before.clear(a);
-                markOperandLive(before, b);
-                markOperandLive(before, c);
+                liveRegisters.clear(operandA);
+                markOperandLive(liveRegisters, operandB);
+                markOperandLive(liveRegisters, operandC);
             }
             case Op.EQ, Op.LT, Op.LE -> {
-                markOperandLive(before, b);
-                markOperandLive(before, c);
+                markOperandLive(liveRegisters, operandB);
+                markOperandLive(liveRegisters, operandC);
             }
             case Op.CONCAT -> {
-                before.clear(a);
-                before.set(b, c + 1);
+                liveRegisters.clear(operandA);
+                liveRegisters.set(operandB, operandC + 1);
             }
-            case Op.TESTSET -> before.set(b);
+            case Op.TESTSET -> liveRegisters.set(operandB);
             case Op.CALL, Op.TAILCALL -> {
-                before.clear(a, registerCount);
-                before.set(a, b == 0 ? registerCount : a + b);
+                liveRegisters.clear(operandA, registerCount);
+                liveRegisters.set(operandA, operandB == 0 ? registerCount : operandA + operandB);
             }
-            case Op.RETURN -> before.set(a, b == 0 ? registerCount : Math.max(a, a + b - 1));
-            case Op.FORLOOP, Op.FORPREP -> before.set(a, a + 3);
-            case Op.TFORLOOP -> before.set(a, a + 3);
-            case Op.SETLIST -> before.set(a, b == 0 ? registerCount : a + b + 1);
-            case Op.VARARG -> before.clear(a, varargEnd(instruction));
+            case Op.RETURN ->
+                liveRegisters.set(
+                        operandA, operandB == 0 ? registerCount : Math.max(operandA, operandA + operandB - 1));
+            case Op.FORLOOP, Op.FORPREP -> liveRegisters.set(operandA, operandA + 3);
+            case Op.TFORLOOP -> liveRegisters.set(operandA, operandA + 3);
+            case Op.SETLIST -> liveRegisters.set(operandA, operandB == 0 ? registerCount : operandA + operandB + 1);
+            case Op.VARARG -> liveRegisters.clear(operandA, varargEndRegister(instruction));
             default -> {}
         }
-        return before;
+        return liveRegisters;
     }
 
-    private static void markOperandLive(BitSet registers, int operand) {
+    private static void markOperandLive(BitSet liveRegisters, int operand) {
         if (operand < Op.FIRST_CONSTANT_OPERAND) {
-            registers.set(operand);
+            liveRegisters.set(operand);
         }
     }
 }

@@ -6,41 +6,41 @@ final class ShortenedNumber {
     /// Numbers up to this length are not shortened.
     static final int UNSHORTENED_LENGTH_MAX = 2000;
     /// More digits than this never change the result, because no midpoint between two doubles has as many.
-    private static final int DIGITS_MAX = 1100;
+    private static final int KEPT_DIGITS_MAX = 1100;
 
     private static final long EXPONENT_MAX = 1_000_000_000_000L;
 
     private final byte[] bytes;
-    private final int end;
-    private final StringBuilder digits = new StringBuilder(DIGITS_MAX + 32);
+    private final int endIndex;
+    private final StringBuilder digits = new StringBuilder(KEPT_DIGITS_MAX + 32);
     private int position;
     /// Position of the point relative to the first non-zero digit: 2 for `12.5`, −2 for `0.005`.
     private long pointPosition;
     private boolean hasDroppedNonZeroDigit;
 
-    private ShortenedNumber(byte[] bytes, int from, int end) {
+    private ShortenedNumber(byte[] bytes, int startIndex, int endIndex) {
         this.bytes = bytes;
-        this.position = from;
-        this.end = end;
+        this.position = startIndex;
+        this.endIndex = endIndex;
     }
 
     /// Returns the shortened text of a decimal number, which may have a point and an exponent after `e`.
-    static String shortenDecimal(byte[] bytes, int from, int end) {
-        var number = new ShortenedNumber(bytes, from, end);
+    static String shortenDecimal(byte[] bytes, int startIndex, int endIndex) {
+        var number = new ShortenedNumber(bytes, startIndex, endIndex);
         number.readDigits(10);
         return "0." + number.digits + "e" + (number.pointPosition + number.readExponent());
     }
 
     /// Returns the shortened text of a hexadecimal number, which may have a point and a binary exponent after `p`.
-    static String shortenHexadecimal(byte[] bytes, int from, int end) {
-        var number = new ShortenedNumber(bytes, from, end);
+    static String shortenHexadecimal(byte[] bytes, int startIndex, int endIndex) {
+        var number = new ShortenedNumber(bytes, startIndex, endIndex);
         number.readDigits(16);
         return "0x0." + number.digits + "p" + (4 * number.pointPosition + number.readExponent());
     }
 
     private void readDigits(int radix) {
         boolean isFraction = false;
-        for (; position < end; position++) {
+        for (; position < endIndex; position++) {
             int digit = Character.digit(bytes[position], radix);
             if (bytes[position] == '.') {
                 isFraction = true;
@@ -59,7 +59,7 @@ final class ShortenedNumber {
             return;
         }
         pointPosition += isFraction ? 0 : 1;
-        if (digits.length() < DIGITS_MAX) {
+        if (digits.length() < KEPT_DIGITS_MAX) {
             digits.append((char) bytes[position]);
         } else {
             hasDroppedNonZeroDigit |= digit != 0;
@@ -67,13 +67,13 @@ final class ShortenedNumber {
     }
 
     private long readExponent() {
-        if (position == end) {
+        if (position == endIndex) {
             return 0;
         }
         position++;
         boolean isNegative = bytes[position] == '-';
         long exponent = 0;
-        for (; position < end; position++) {
+        for (; position < endIndex; position++) {
             if (bytes[position] >= '0' && bytes[position] <= '9') {
                 exponent = Math.min(exponent * 10 + bytes[position] - '0', EXPONENT_MAX);
             }

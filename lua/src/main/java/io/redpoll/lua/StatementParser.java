@@ -10,19 +10,19 @@ final class StatementParser {
     private record Target(@Nullable Target previous, Expression variable) {}
 
     private final Lexer lexer;
-    private final TokenChecks tokens;
-    private final FunctionBuilder function;
+    private final TokenChecks tokenChecks;
+    private final FunctionBuilder functionBuilder;
     private final ExpressionParser expressionParser;
 
-    StatementParser(Lexer lexer, TokenChecks tokens, FunctionBuilder function) {
+    StatementParser(Lexer lexer, TokenChecks tokenChecks, FunctionBuilder functionBuilder) {
         this.lexer = lexer;
-        this.tokens = tokens;
-        this.function = function;
-        this.expressionParser = new ExpressionParser(lexer, tokens, function);
+        this.tokenChecks = tokenChecks;
+        this.functionBuilder = functionBuilder;
+        this.expressionParser = new ExpressionParser(lexer, tokenChecks, functionBuilder);
     }
 
-    private boolean isBlockEnd() {
-        return switch (lexer.token) {
+    private boolean isAtBlockEnd() {
+        return switch (lexer.currentToken) {
             case Token.ELSE, Token.ELSEIF, Token.END, Token.UNTIL, Token.END_OF_SOURCE -> true;
             default -> false;
         };
@@ -30,39 +30,39 @@ final class StatementParser {
 
     /// Parses all statements up to the end of a block.
     void parseStatements() throws LuaSyntaxError {
-        boolean isLast = false;
-        tokens.enterLevel();
-        while (!isLast && !isBlockEnd()) {
-            isLast = parseStatement();
-            tokens.skipIf(';');
-            function.firstFreeRegister = function.activeLocalCount;
+        boolean mustEndBlock = false;
+        tokenChecks.enterNestingLevel();
+        while (!mustEndBlock && !isAtBlockEnd()) {
+            mustEndBlock = parseStatement();
+            tokenChecks.skipIf(';');
+            functionBuilder.firstFreeRegister = functionBuilder.activeLocalCount;
         }
-        tokens.leaveLevel();
+        tokenChecks.leaveNestingLevel();
     }
 
     private void parseBlock() throws LuaSyntaxError {
-        function.enterBlock(false);
+        functionBuilder.enterBlock(false);
         parseStatements();
-        function.leaveBlock();
+        functionBuilder.leaveBlock();
     }
 
     /// Parses a statement; returns whether it must be the last one of its block.
     private boolean parseStatement() throws LuaSyntaxError {
         int line = lexer.line;
-        switch (lexer.token) {
+        switch (lexer.currentToken) {
             case Token.IF -> parseIf(line);
             case Token.WHILE -> parseWhile(line);
             case Token.DO -> {
                 lexer.nextToken();
                 parseBlock();
-                tokens.expectClosing(Token.END, Token.DO, line);
+                tokenChecks.expectClosing(Token.END, Token.DO, line);
             }
             case Token.FOR -> parseFor(line);
             case Token.REPEAT -> parseRepeat(line);
             case Token.FUNCTION -> parseFunctionStatement(line);
             case Token.LOCAL -> {
                 lexer.nextToken();
-                if (tokens.skipIf(Token.FUNCTION)) {
+                if (tokenChecks.skipIf(Token.FUNCTION)) {
                     parseLocalFunction();
                 } else {
                     parseLocalStatement();
@@ -83,164 +83,169 @@ final class StatementParser {
     }
 
     private void parseIf(int line) throws LuaSyntaxError {
-        int exits = CodeBuffer.NO_JUMP;
-        int otherwise = parseConditionAndBlock();
-        while (lexer.token == Token.ELSEIF) {
-            exits = function.code.joinJumpLists(exits, function.code.emitJump());
-            function.code.patchToHere(otherwise);
-            otherwise = parseConditionAndBlock();
+        int jumpsToEnd = CodeBuffer.NO_JUMP;
+        int jumpsIfFalse = parseConditionAndBlock();
+        while (lexer.currentToken == Token.ELSEIF) {
+            jumpsToEnd = functionBuilder.codeBuffer.joinJumpLists(jumpsToEnd, functionBuilder.codeBuffer.emitJump());
+            functionBuilder.codeBuffer.patchJumpsToNextInstruction(jumpsIfFalse);
+            jumpsIfFalse = parseConditionAndBlock();
         }
-        if (lexer.token == Token.ELSE) {
-            exits = function.code.joinJumpLists(exits, function.code.emitJump());
-            function.code.patchToHere(otherwise);
+        if (lexer.currentToken == Token.ELSE) {
+            jumpsToEnd = functionBuilder.codeBuffer.joinJumpLists(jumpsToEnd, functionBuilder.codeBuffer.emitJump());
+            functionBuilder.codeBuffer.patchJumpsToNextInstruction(jumpsIfFalse);
             lexer.nextToken();
             parseBlock();
         } else {
-            exits = function.code.joinJumpLists(exits, otherwise);
+            jumpsToEnd = functionBuilder.codeBuffer.joinJumpLists(jumpsToEnd, jumpsIfFalse);
         }
-        function.code.patchToHere(exits);
-        tokens.expectClosing(Token.END, Token.IF, line);
+        functionBuilder.codeBuffer.patchJumpsToNextInstruction(jumpsToEnd);
+        tokenChecks.expectClosing(Token.END, Token.IF, line);
     }
 
     private int parseConditionAndBlock() throws LuaSyntaxError {
         lexer.nextToken();
-        int exit = parseCondition();
-        tokens.expectAndSkip(Token.THEN);
+        int jumpsIfFalse = parseCondition();
+        tokenChecks.expectAndSkip(Token.THEN);
         parseBlock();
-        return exit;
+        return jumpsIfFalse;
     }
 
     /// The jumps taken if the condition is false.
     private int parseCondition() throws LuaSyntaxError {
-        var e = expressionParser.parseExpression();
-        if (e.kind == Kind.NIL) {
-            e.kind = Kind.FALSE;
+        var condition = expressionParser.parseExpression();
+        if (condition.kind == Kind.NIL) {
+            condition.kind = Kind.FALSE;
         }
-        function.fallThroughIfTrue(e);
-        return e.falseJumps;
+        functionBuilder.fallThroughIfTrue(condition);
+        return condition.jumpListIfFalse;
     }
 
     private void parseWhile(int line) throws LuaSyntaxError {
         lexer.nextToken();
-        int start = function.code.markJumpTarget();
-        int exit = parseCondition();
-        function.enterBlock(true);
-        tokens.expectAndSkip(Token.DO);
+        int loopStartPc = functionBuilder.codeBuffer.markJumpTarget();
+        int exitJumps = parseCondition();
+        functionBuilder.enterBlock(true);
+        tokenChecks.expectAndSkip(Token.DO);
         parseBlock();
-        function.code.patchJumps(function.code.emitJump(), start);
-        tokens.expectClosing(Token.END, Token.WHILE, line);
-        function.leaveBlock();
-        function.code.patchToHere(exit);
+        functionBuilder.codeBuffer.patchJumps(functionBuilder.codeBuffer.emitJump(), loopStartPc);
+        tokenChecks.expectClosing(Token.END, Token.WHILE, line);
+        functionBuilder.leaveBlock();
+        functionBuilder.codeBuffer.patchJumpsToNextInstruction(exitJumps);
     }
 
     private void parseRepeat(int line) throws LuaSyntaxError {
-        int start = function.code.markJumpTarget();
-        function.enterBlock(true);
-        function.enterBlock(false);
-        var scope = Objects.requireNonNull(function.currentBlock);
+        int loopStartPc = functionBuilder.codeBuffer.markJumpTarget();
+        functionBuilder.enterBlock(true);
+        functionBuilder.enterBlock(false);
+        var scope = Objects.requireNonNull(functionBuilder.currentBlock);
         lexer.nextToken();
         parseStatements();
-        tokens.expectClosing(Token.UNTIL, Token.REPEAT, line);
-        int exit = parseCondition();
+        tokenChecks.expectClosing(Token.UNTIL, Token.REPEAT, line);
+        int jumpsIfFalse = parseCondition();
         if (scope.hasCapturedLocals) {
             emitBreak();
-            function.code.patchToHere(exit);
-            function.leaveBlock();
-            function.code.patchJumps(function.code.emitJump(), start);
+            functionBuilder.codeBuffer.patchJumpsToNextInstruction(jumpsIfFalse);
+            functionBuilder.leaveBlock();
+            functionBuilder.codeBuffer.patchJumps(functionBuilder.codeBuffer.emitJump(), loopStartPc);
         } else {
-            function.leaveBlock();
-            function.code.patchJumps(exit, start);
+            functionBuilder.leaveBlock();
+            functionBuilder.codeBuffer.patchJumps(jumpsIfFalse, loopStartPc);
         }
-        function.leaveBlock();
+        functionBuilder.leaveBlock();
     }
 
     private void emitBreak() throws LuaSyntaxError {
-        var at = function.currentBlock;
-        boolean hasCaptured = false;
-        while (at != null && !at.isLoop) {
-            hasCaptured |= at.hasCapturedLocals;
-            at = at.enclosing;
+        var block = functionBuilder.currentBlock;
+        boolean hasCapturedLocals = false;
+        while (block != null && !block.isLoop) {
+            hasCapturedLocals |= block.hasCapturedLocals;
+            block = block.enclosingBlock;
         }
-        if (at == null) {
+        if (block == null) {
             throw lexer.error("no loop to break");
         }
-        if (hasCaptured) {
-            function.code.emit(Op.encodeAbc(Op.CLOSE, at.activeLocalCount, 0, 0));
+        if (hasCapturedLocals) {
+            functionBuilder.codeBuffer.emit(Op.encodeAbc(Op.CLOSE, block.activeLocalCountAtEntry, 0, 0));
         }
-        at.breakJumps = function.code.joinJumpLists(at.breakJumps, function.code.emitJump());
+        block.breakJumpList =
+                functionBuilder.codeBuffer.joinJumpLists(block.breakJumpList, functionBuilder.codeBuffer.emitJump());
     }
 
     private void parseFor(int line) throws LuaSyntaxError {
-        function.enterBlock(true);
+        functionBuilder.enterBlock(true);
         lexer.nextToken();
-        var variable = tokens.expectName();
-        switch (lexer.token) {
-            case '=' -> parseNumericFor(variable, line);
-            case ',', Token.IN -> parseGenericFor(variable);
+        var variableName = tokenChecks.expectName();
+        switch (lexer.currentToken) {
+            case '=' -> parseNumericFor(variableName, line);
+            case ',', Token.IN -> parseGenericFor(variableName);
             default -> throw lexer.error("'=' or 'in' expected");
         }
-        tokens.expectClosing(Token.END, Token.FOR, line);
-        function.leaveBlock();
+        tokenChecks.expectClosing(Token.END, Token.FOR, line);
+        functionBuilder.leaveBlock();
     }
 
-    private void parseNumericFor(LuaString variable, int line) throws LuaSyntaxError {
-        int base = function.firstFreeRegister;
+    private void parseNumericFor(LuaString variableName, int line) throws LuaSyntaxError {
+        int baseRegister = functionBuilder.firstFreeRegister;
         declareHiddenLocal("(for index)", 0);
         declareHiddenLocal("(for limit)", 1);
         declareHiddenLocal("(for step)", 2);
-        function.declareLocal(variable, 3);
-        tokens.expectAndSkip('=');
-        function.emitToNextRegister(expressionParser.parseExpression());
-        tokens.expectAndSkip(',');
-        function.emitToNextRegister(expressionParser.parseExpression());
-        if (tokens.skipIf(',')) {
-            function.emitToNextRegister(expressionParser.parseExpression());
+        functionBuilder.declareLocal(variableName, 3);
+        tokenChecks.expectAndSkip('=');
+        functionBuilder.emitToNextRegister(expressionParser.parseExpression());
+        tokenChecks.expectAndSkip(',');
+        functionBuilder.emitToNextRegister(expressionParser.parseExpression());
+        if (tokenChecks.skipIf(',')) {
+            functionBuilder.emitToNextRegister(expressionParser.parseExpression());
         } else {
-            function.code.emit(Op.encodeAbx(Op.LOADK, function.firstFreeRegister, function.addConstant(1)));
-            function.reserveRegisters(1);
+            functionBuilder.codeBuffer.emit(
+                    Op.encodeAbx(Op.LOADK, functionBuilder.firstFreeRegister, functionBuilder.addConstant(1)));
+            functionBuilder.reserveRegisters(1);
         }
-        parseForBody(base, line, 1, true);
+        parseForBody(baseRegister, line, 1, true);
     }
 
-    private void declareHiddenLocal(String text, int number) throws LuaSyntaxError {
-        function.declareLocal(LuaString.of(text), number);
+    private void declareHiddenLocal(String name, int indexInDeclaration) throws LuaSyntaxError {
+        functionBuilder.declareLocal(LuaString.of(name), indexInDeclaration);
     }
 
-    private void parseGenericFor(LuaString first) throws LuaSyntaxError {
-        int base = function.firstFreeRegister;
+    private void parseGenericFor(LuaString firstVariableName) throws LuaSyntaxError {
+        int baseRegister = functionBuilder.firstFreeRegister;
         declareHiddenLocal("(for generator)", 0);
         declareHiddenLocal("(for state)", 1);
         declareHiddenLocal("(for control)", 2);
-        function.declareLocal(first, 3);
-        int count = 1;
-        while (tokens.skipIf(',')) {
-            function.declareLocal(tokens.expectName(), 3 + count++);
+        functionBuilder.declareLocal(firstVariableName, 3);
+        int variableCount = 1;
+        while (tokenChecks.skipIf(',')) {
+            functionBuilder.declareLocal(tokenChecks.expectName(), 3 + variableCount++);
         }
-        tokens.expectAndSkip(Token.IN);
+        tokenChecks.expectAndSkip(Token.IN);
         int line = lexer.line;
-        var e = new Expression();
-        adjustValueCount(3, expressionParser.parseExpressionList(e), e);
-        function.ensureStackSize(3);
-        parseForBody(base, line, count, false);
+        var lastExpression = new Expression();
+        adjustValueCount(3, expressionParser.parseExpressionList(lastExpression), lastExpression);
+        functionBuilder.ensureStackSize(3);
+        parseForBody(baseRegister, line, variableCount, false);
     }
 
-    private void parseForBody(int base, int line, int variableCount, boolean isNumeric) throws LuaSyntaxError {
-        function.activateLocals(3);
-        tokens.expectAndSkip(Token.DO);
-        int entry = isNumeric
-                ? function.code.emit(Op.withJumpOffset(Op.encodeAbx(Op.FORPREP, base, 0), CodeBuffer.NO_JUMP))
-                : function.code.emitJump();
-        function.enterBlock(false);
-        function.activateLocals(variableCount);
-        function.reserveRegisters(variableCount);
+    private void parseForBody(int baseRegister, int line, int variableCount, boolean isNumeric) throws LuaSyntaxError {
+        functionBuilder.activateLocals(3);
+        tokenChecks.expectAndSkip(Token.DO);
+        int entryJumpPc = isNumeric
+                ? functionBuilder.codeBuffer.emit(
+                        Op.withJumpOffset(Op.encodeAbx(Op.FORPREP, baseRegister, 0), CodeBuffer.NO_JUMP))
+                : functionBuilder.codeBuffer.emitJump();
+        functionBuilder.enterBlock(false);
+        functionBuilder.activateLocals(variableCount);
+        functionBuilder.reserveRegisters(variableCount);
         parseBlock();
-        function.leaveBlock();
-        function.code.patchToHere(entry);
-        int end = isNumeric
-                ? function.code.emit(Op.withJumpOffset(Op.encodeAbx(Op.FORLOOP, base, 0), CodeBuffer.NO_JUMP))
-                : function.code.emit(Op.encodeAbc(Op.TFORLOOP, base, 0, variableCount));
-        function.code.setLastLine(line);
-        function.code.patchJumps(isNumeric ? end : function.code.emitJump(), entry + 1);
+        functionBuilder.leaveBlock();
+        functionBuilder.codeBuffer.patchJumpsToNextInstruction(entryJumpPc);
+        int loopInstructionPc = isNumeric
+                ? functionBuilder.codeBuffer.emit(
+                        Op.withJumpOffset(Op.encodeAbx(Op.FORLOOP, baseRegister, 0), CodeBuffer.NO_JUMP))
+                : functionBuilder.codeBuffer.emit(Op.encodeAbc(Op.TFORLOOP, baseRegister, 0, variableCount));
+        functionBuilder.codeBuffer.setLastLine(line);
+        functionBuilder.codeBuffer.patchJumps(
+                isNumeric ? loopInstructionPc : functionBuilder.codeBuffer.emitJump(), entryJumpPc + 1);
     }
 
     private void parseFunctionStatement(int line) throws LuaSyntaxError {
@@ -248,97 +253,103 @@ final class StatementParser {
         var variable = new Expression();
         expressionParser.parseVariable(variable);
         boolean isMethod = false;
-        while (lexer.token == '.') {
+        while (lexer.currentToken == '.') {
             expressionParser.field(variable);
         }
-        if (lexer.token == ':') {
+        if (lexer.currentToken == ':') {
             isMethod = true;
             expressionParser.field(variable);
         }
         var body = new Expression();
-        Parser.parseNestedFunction(lexer, tokens, function, body, isMethod, line);
-        function.emitAssignment(variable, body);
-        function.code.setLastLine(line);
+        Parser.parseNestedFunction(lexer, tokenChecks, functionBuilder, body, isMethod, line);
+        functionBuilder.emitAssignment(variable, body);
+        functionBuilder.codeBuffer.setLastLine(line);
     }
 
     private void parseLocalFunction() throws LuaSyntaxError {
-        function.declareLocal(tokens.expectName(), 0);
-        var variable = new Expression().set(Kind.LOCAL, function.firstFreeRegister);
-        function.reserveRegisters(1);
-        function.activateLocals(1);
+        functionBuilder.declareLocal(tokenChecks.expectName(), 0);
+        var variable = new Expression().set(Kind.LOCAL, functionBuilder.firstFreeRegister);
+        functionBuilder.reserveRegisters(1);
+        functionBuilder.activateLocals(1);
         var body = new Expression();
-        Parser.parseNestedFunction(lexer, tokens, function, body, false, lexer.line);
-        function.emitAssignment(variable, body);
-        function.startDebugRangeOfLastLocal();
+        Parser.parseNestedFunction(lexer, tokenChecks, functionBuilder, body, false, lexer.line);
+        functionBuilder.emitAssignment(variable, body);
+        functionBuilder.startDebugRangeOfLastLocal();
     }
 
     private void parseLocalStatement() throws LuaSyntaxError {
-        int count = 0;
+        int variableCount = 0;
         do {
-            function.declareLocal(tokens.expectName(), count++);
-        } while (tokens.skipIf(','));
-        var e = new Expression();
-        adjustValueCount(count, tokens.skipIf('=') ? expressionParser.parseExpressionList(e) : 0, e);
-        function.activateLocals(count);
+            functionBuilder.declareLocal(tokenChecks.expectName(), variableCount++);
+        } while (tokenChecks.skipIf(','));
+        var lastExpression = new Expression();
+        adjustValueCount(
+                variableCount,
+                tokenChecks.skipIf('=') ? expressionParser.parseExpressionList(lastExpression) : 0,
+                lastExpression);
+        functionBuilder.activateLocals(variableCount);
     }
 
     private void parseReturn() throws LuaSyntaxError {
         lexer.nextToken();
-        if (isBlockEnd() || lexer.token == ';') {
-            function.emitReturn(0, 0);
+        if (isAtBlockEnd() || lexer.currentToken == ';') {
+            functionBuilder.emitReturn(0, 0);
             return;
         }
-        var e = new Expression();
-        int count = expressionParser.parseExpressionList(e);
-        if (e.mayHaveMultipleResults()) {
-            function.setResultCount(e, FunctionBuilder.ALL_RESULTS);
-            if (e.kind == Kind.CALL && count == 1) {
-                int call = function.code.instructionAt(e.registerOrIndex);
-                function.code.set(e.registerOrIndex, (call & ~0x3f) | Op.TAILCALL);
+        var lastExpression = new Expression();
+        int resultCount = expressionParser.parseExpressionList(lastExpression);
+        if (lastExpression.mayHaveMultipleResults()) {
+            functionBuilder.setResultCount(lastExpression, FunctionBuilder.ALL_RESULTS);
+            if (lastExpression.kind == Kind.CALL && resultCount == 1) {
+                int callInstruction = functionBuilder.codeBuffer.instructionAt(lastExpression.registerOrIndex);
+                functionBuilder.codeBuffer.set(lastExpression.registerOrIndex, (callInstruction & ~0x3f) | Op.TAILCALL);
             }
-            function.emitReturn(function.activeLocalCount, FunctionBuilder.ALL_RESULTS);
-        } else if (count == 1) {
-            function.emitReturn(function.emitToAnyRegister(e), 1);
+            functionBuilder.emitReturn(functionBuilder.activeLocalCount, FunctionBuilder.ALL_RESULTS);
+        } else if (resultCount == 1) {
+            functionBuilder.emitReturn(functionBuilder.emitToAnyRegister(lastExpression), 1);
         } else {
-            function.emitToNextRegister(e);
-            function.emitReturn(function.activeLocalCount, count);
+            functionBuilder.emitToNextRegister(lastExpression);
+            functionBuilder.emitReturn(functionBuilder.activeLocalCount, resultCount);
         }
     }
 
     private void parseCallOrAssignment() throws LuaSyntaxError {
-        var e = new Expression();
-        expressionParser.parsePrimaryExpression(e);
-        if (e.kind == Kind.CALL) {
-            function.code.set(e.registerOrIndex, Op.withC(function.code.instructionAt(e.registerOrIndex), 1));
+        var expression = new Expression();
+        expressionParser.parsePrimaryExpression(expression);
+        if (expression.kind == Kind.CALL) {
+            functionBuilder.codeBuffer.set(
+                    expression.registerOrIndex,
+                    Op.withOperandC(functionBuilder.codeBuffer.instructionAt(expression.registerOrIndex), 1));
         } else {
-            parseAssignment(e);
+            parseAssignment(expression);
         }
     }
 
-    private void parseAssignment(Expression first) throws LuaSyntaxError {
-        var last = newAssignmentTarget(null, first);
-        int count = 1;
-        while (tokens.skipIf(',')) {
-            var next = new Expression();
-            expressionParser.parsePrimaryExpression(next);
-            if (next.kind == Kind.LOCAL) {
-                copyConflictingLocal(last, next);
+    private void parseAssignment(Expression firstVariable) throws LuaSyntaxError {
+        var lastTarget = newAssignmentTarget(null, firstVariable);
+        int targetCount = 1;
+        while (tokenChecks.skipIf(',')) {
+            var nextVariable = new Expression();
+            expressionParser.parsePrimaryExpression(nextVariable);
+            if (nextVariable.kind == Kind.LOCAL) {
+                copyConflictingLocal(lastTarget, nextVariable);
             }
-            function.checkLimit(count++, tokens.levelsLeft(), "variables in assignment");
-            last = newAssignmentTarget(last, next);
+            functionBuilder.checkLimit(targetCount++, tokenChecks.nestingLevelsLeft(), "variables in assignment");
+            lastTarget = newAssignmentTarget(lastTarget, nextVariable);
         }
-        tokens.expectAndSkip('=');
-        var e = new Expression();
-        int values = expressionParser.parseExpressionList(e);
-        if (values == count) {
-            function.setOneResult(e);
-            function.emitAssignment(last.variable, e);
-            last = last.previous;
+        tokenChecks.expectAndSkip('=');
+        var lastExpression = new Expression();
+        int valueCount = expressionParser.parseExpressionList(lastExpression);
+        if (valueCount == targetCount) {
+            functionBuilder.setOneResult(lastExpression);
+            functionBuilder.emitAssignment(lastTarget.variable, lastExpression);
+            lastTarget = lastTarget.previous;
         } else {
-            adjustValueCount(count, values, e);
+            adjustValueCount(targetCount, valueCount, lastExpression);
         }
-        for (; last != null; last = last.previous) {
-            function.emitAssignment(last.variable, new Expression().set(Kind.FIXED, function.firstFreeRegister - 1));
+        for (; lastTarget != null; lastTarget = lastTarget.previous) {
+            functionBuilder.emitAssignment(
+                    lastTarget.variable, new Expression().set(Kind.FIXED, functionBuilder.firstFreeRegister - 1));
         }
     }
 
@@ -351,48 +362,48 @@ final class StatementParser {
 
     /// Handles a multiple assignment such as `t[i], i = 1, 2`, which assigns to a local variable that an earlier target
     /// uses as its table or key. The earlier target then uses a copy of the variable.
-    private void copyConflictingLocal(Target targets, Expression local) throws LuaSyntaxError {
-        int copy = function.firstFreeRegister;
+    private void copyConflictingLocal(Target lastTarget, Expression local) throws LuaSyntaxError {
+        int copyRegister = functionBuilder.firstFreeRegister;
         boolean hasConflict = false;
-        for (var target = targets; target != null; target = target.previous) {
+        for (var target = lastTarget; target != null; target = target.previous) {
             var variable = target.variable;
             if (variable.kind == Kind.INDEXED) {
                 if (variable.registerOrIndex == local.registerOrIndex) {
                     hasConflict = true;
-                    variable.registerOrIndex = copy;
+                    variable.registerOrIndex = copyRegister;
                 }
                 if (variable.keyOperand == local.registerOrIndex) {
                     hasConflict = true;
-                    variable.keyOperand = copy;
+                    variable.keyOperand = copyRegister;
                 }
             }
         }
         if (hasConflict) {
-            function.code.emit(Op.encodeAbc(Op.MOVE, copy, local.registerOrIndex, 0));
-            function.reserveRegisters(1);
+            functionBuilder.codeBuffer.emit(Op.encodeAbc(Op.MOVE, copyRegister, local.registerOrIndex, 0));
+            functionBuilder.reserveRegisters(1);
         }
     }
 
     /// Adjusts the number of values in an expression list to the number of variables. The code for the last expression
     /// has not been completed yet.
-    private void adjustValueCount(int variables, int values, Expression last) throws LuaSyntaxError {
-        int extra = variables - values;
-        if (last.mayHaveMultipleResults()) {
-            extra = Math.max(extra + 1, 0);
-            function.setResultCount(last, extra);
-            if (extra > 1) {
-                function.reserveRegisters(extra - 1);
+    private void adjustValueCount(int variableCount, int valueCount, Expression lastExpression) throws LuaSyntaxError {
+        int missingValueCount = variableCount - valueCount;
+        if (lastExpression.mayHaveMultipleResults()) {
+            missingValueCount = Math.max(missingValueCount + 1, 0);
+            functionBuilder.setResultCount(lastExpression, missingValueCount);
+            if (missingValueCount > 1) {
+                functionBuilder.reserveRegisters(missingValueCount - 1);
             }
         } else {
-            if (last.kind != Kind.VOID) {
-                function.emitToNextRegister(last);
+            if (lastExpression.kind != Kind.VOID) {
+                functionBuilder.emitToNextRegister(lastExpression);
             }
-            if (extra > 0) {
-                int register = function.firstFreeRegister;
-                function.reserveRegisters(extra);
-                function.emitLoadNil(register, extra);
+            if (missingValueCount > 0) {
+                int register = functionBuilder.firstFreeRegister;
+                functionBuilder.reserveRegisters(missingValueCount);
+                functionBuilder.emitLoadNil(register, missingValueCount);
             }
         }
-        function.firstFreeRegister -= Math.max(0, values - variables);
+        functionBuilder.firstFreeRegister -= Math.max(0, valueCount - variableCount);
     }
 }

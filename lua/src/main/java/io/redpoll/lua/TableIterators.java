@@ -15,7 +15,7 @@ final class TableIterators {
         if (slot < -1) {
             throw call.run().error("invalid key to 'next'");
         }
-        slot = table.nextSlot(slot);
+        slot = table.nextOccupiedSlot(slot);
         if (slot < 0) {
             call.push(null);
         } else {
@@ -38,21 +38,21 @@ final class TableIterators {
     /// is an error to raise.
     static boolean tryAdvance(
             HostFunction iterator, LuaTable table, @Nullable Object[] stack, int controlIndex, int wantedResults) {
-        var control = stack[controlIndex];
+        var controlValue = stack[controlIndex];
         Object key;
         Object value;
         if (iterator == PAIRS_ITERATOR) {
-            int slot = table.slotOf(control);
+            int slot = table.slotOf(controlValue);
             if (slot < -1) {
                 return false;
             }
-            slot = table.nextSlot(slot);
+            slot = table.nextOccupiedSlot(slot);
             key = slot < 0 ? null : table.keyAt(slot);
             value = slot < 0 ? null : table.valueAt(slot);
-        } else if (iterator == IPAIRS_ITERATOR && control instanceof Double index) {
-            int next = index.intValue() + 1;
-            value = table.get(next);
-            key = value == null ? null : Double.valueOf(next);
+        } else if (iterator == IPAIRS_ITERATOR && controlValue instanceof Double index) {
+            int nextIndex = index.intValue() + 1;
+            value = table.get(nextIndex);
+            key = value == null ? null : Double.valueOf(nextIndex);
         } else {
             return false;
         }

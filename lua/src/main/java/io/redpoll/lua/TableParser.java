@@ -5,8 +5,8 @@ import io.redpoll.lua.Expression.Kind;
 /// Parses one table constructor and generates its code.
 final class TableParser {
     private final Lexer lexer;
-    private final TokenChecks tokens;
-    private final FunctionBuilder function;
+    private final TokenChecks tokenChecks;
+    private final FunctionBuilder functionBuilder;
     private final ExpressionParser expressionParser;
 
     private final Expression table = new Expression();
@@ -14,61 +14,69 @@ final class TableParser {
     private final Expression lastItem = new Expression();
 
     private int listItemCount;
-    private int fieldCount;
+    private int keyedFieldCount;
     /// Number of items that are in registers, but not in the table yet.
     private int pendingItemCount;
 
-    TableParser(Lexer lexer, TokenChecks tokens, FunctionBuilder function, ExpressionParser expressionParser) {
+    TableParser(
+            Lexer lexer, TokenChecks tokenChecks, FunctionBuilder functionBuilder, ExpressionParser expressionParser) {
         this.lexer = lexer;
-        this.tokens = tokens;
-        this.function = function;
+        this.tokenChecks = tokenChecks;
+        this.functionBuilder = functionBuilder;
         this.expressionParser = expressionParser;
     }
 
-    void parse(Expression e) throws LuaSyntaxError {
+    void parse(Expression result) throws LuaSyntaxError {
         int line = lexer.line;
-        int at = function.code.emit(Op.encodeAbc(Op.NEWTABLE, 0, 0, 0));
-        function.emitToNextRegister(e.set(Kind.RELOCATABLE, at));
-        table.set(e);
-        tokens.expectAndSkip('{');
+        int newTablePc = functionBuilder.codeBuffer.emit(Op.encodeAbc(Op.NEWTABLE, 0, 0, 0));
+        functionBuilder.emitToNextRegister(result.set(Kind.RELOCATABLE, newTablePc));
+        table.set(result);
+        tokenChecks.expectAndSkip('{');
         do {
-            if (lexer.token == '}') {
+            if (lexer.currentToken == '}') {
                 break;
             }
             moveLastItemToRegister();
-            if (lexer.token == '[' || (lexer.token == Token.NAME && lexer.lookahead() == '=')) {
+            if (lexer.currentToken == '[' || (lexer.currentToken == Token.NAME && lexer.peekNextToken() == '=')) {
                 parseKeyedField();
             } else {
                 expressionParser.parseExpression(lastItem);
                 listItemCount++;
                 pendingItemCount++;
             }
-        } while (tokens.skipIf(',') || tokens.skipIf(';'));
-        tokens.expectClosing('}', '{', line);
+        } while (tokenChecks.skipIf(',') || tokenChecks.skipIf(';'));
+        tokenChecks.expectClosing('}', '{', line);
         storeLastItems();
-        int instruction = function.code.instructionAt(at);
-        function.code.set(at, Op.withC(Op.withB(instruction, Op.packSize(listItemCount)), Op.packSize(fieldCount)));
+        int instruction = functionBuilder.codeBuffer.instructionAt(newTablePc);
+        functionBuilder.codeBuffer.set(
+                newTablePc,
+                Op.withOperandC(
+                        Op.withOperandB(instruction, Op.packTableSize(listItemCount)),
+                        Op.packTableSize(keyedFieldCount)));
     }
 
     private void parseKeyedField() throws LuaSyntaxError {
-        int register = function.firstFreeRegister;
-        var key = lexer.token == Token.NAME ? expressionParser.parseNameAsKey() : expressionParser.parseBracketedKey();
-        fieldCount++;
-        tokens.expectAndSkip('=');
-        int keyOperand = function.emitAsOperand(key);
+        int savedFirstFreeRegister = functionBuilder.firstFreeRegister;
+        var key = lexer.currentToken == Token.NAME
+                ? expressionParser.parseNameAsKey()
+                : expressionParser.parseBracketedKey();
+        keyedFieldCount++;
+        tokenChecks.expectAndSkip('=');
+        int keyOperand = functionBuilder.emitAsOperand(key);
         var value = expressionParser.parseExpression();
-        function.code.emit(Op.encodeAbc(Op.SETTABLE, table.registerOrIndex, keyOperand, function.emitAsOperand(value)));
-        function.firstFreeRegister = register;
+        functionBuilder.codeBuffer.emit(
+                Op.encodeAbc(Op.SETTABLE, table.registerOrIndex, keyOperand, functionBuilder.emitAsOperand(value)));
+        functionBuilder.firstFreeRegister = savedFirstFreeRegister;
     }
 
     private void moveLastItemToRegister() throws LuaSyntaxError {
         if (lastItem.kind == Kind.VOID) {
             return;
         }
-        function.emitToNextRegister(lastItem);
+        functionBuilder.emitToNextRegister(lastItem);
         lastItem.set(Kind.VOID, 0);
         if (FunctionBuilder.isSetListBatchFull(pendingItemCount)) {
-            function.setList(table.registerOrIndex, listItemCount, pendingItemCount);
+            functionBuilder.setList(table.registerOrIndex, listItemCount, pendingItemCount);
             pendingItemCount = 0;
         }
     }
@@ -78,14 +86,14 @@ final class TableParser {
             return;
         }
         if (lastItem.mayHaveMultipleResults()) {
-            function.setResultCount(lastItem, FunctionBuilder.ALL_RESULTS);
-            function.setList(table.registerOrIndex, listItemCount, FunctionBuilder.ALL_RESULTS);
+            functionBuilder.setResultCount(lastItem, FunctionBuilder.ALL_RESULTS);
+            functionBuilder.setList(table.registerOrIndex, listItemCount, FunctionBuilder.ALL_RESULTS);
             listItemCount--;
         } else {
             if (lastItem.kind != Kind.VOID) {
-                function.emitToNextRegister(lastItem);
+                functionBuilder.emitToNextRegister(lastItem);
             }
-            function.setList(table.registerOrIndex, listItemCount, pendingItemCount);
+            functionBuilder.setList(table.registerOrIndex, listItemCount, pendingItemCount);
         }
     }
 }

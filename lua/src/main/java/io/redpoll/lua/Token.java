@@ -34,33 +34,33 @@ final class Token {
     static final int STRING = 286;
     static final int END_OF_SOURCE = 287;
 
-    private static final String[] TEXTS = {
+    private static final String[] TOKEN_TEXTS = {
         "and", "break", "do", "else", "elseif", "end", "false", "for", "function", "if", "in", "local", "nil", "not",
         "or", "repeat", "return", "then", "true", "until", "while", "..", "...", "==", ">=", "<=", "~=", "<number>",
         "<name>", "<string>", "<eof>"
     };
 
-    private static final java.util.Map<LuaString, Integer> RESERVED_WORDS = indexReservedWords();
+    private static final java.util.Map<LuaString, Integer> TOKENS_BY_RESERVED_WORD = indexReservedWords();
 
     private Token() {}
 
     private static java.util.Map<LuaString, Integer> indexReservedWords() {
-        var words = new java.util.HashMap<LuaString, Integer>();
+        var tokensByWord = new java.util.HashMap<LuaString, Integer>();
         for (int kind = AND; kind <= WHILE; kind++) {
-            words.put(LuaString.of(TEXTS[kind - AND]), kind);
+            tokensByWord.put(LuaString.of(TOKEN_TEXTS[kind - AND]), kind);
         }
-        return words;
+        return tokensByWord;
     }
 
     /// The kind of a reserved word, or NAME.
     static int ofWord(LuaString word) {
-        return RESERVED_WORDS.getOrDefault(word, NAME);
+        return TOKENS_BY_RESERVED_WORD.getOrDefault(word, NAME);
     }
 
-    static String text(int kind) {
-        if (kind >= AND) {
-            return TEXTS[kind - AND];
+    static String text(int token) {
+        if (token >= AND) {
+            return TOKEN_TEXTS[token - AND];
         }
-        return kind < 32 || kind == 127 ? "char(" + kind + ")" : String.valueOf((char) kind);
+        return token < 32 || token == 127 ? "char(" + token + ")" : String.valueOf((char) token);
     }
 }

@@ -13,24 +13,24 @@ final class TokenChecks {
         this.nestingLevel = nestingLevel;
     }
 
-    void enterLevel() throws LuaSyntaxError {
+    void enterNestingLevel() throws LuaSyntaxError {
         if (++nestingLevel > NESTING_LEVELS_MAX) {
             throw lexer.errorWithoutToken("chunk has too many syntax levels");
         }
     }
 
-    void leaveLevel() {
+    void leaveNestingLevel() {
         nestingLevel--;
     }
 
     /// How many more levels of nesting are allowed.
-    int levelsLeft() {
+    int nestingLevelsLeft() {
         return NESTING_LEVELS_MAX - nestingLevel;
     }
 
     /// Skips the current token if it is of this kind; returns whether it was.
     boolean skipIf(int token) throws LuaSyntaxError {
-        if (lexer.token != token) {
+        if (lexer.currentToken != token) {
             return false;
         }
         lexer.nextToken();
@@ -38,7 +38,7 @@ final class TokenChecks {
     }
 
     void expect(int token) throws LuaSyntaxError {
-        if (lexer.token != token) {
+        if (lexer.currentToken != token) {
             throw lexer.error("'" + Token.text(token) + "' expected");
         }
     }
@@ -48,22 +48,22 @@ final class TokenChecks {
         lexer.nextToken();
     }
 
-    /// Skips the closing token `closer`, which matches the token `opener` in `line`. A missing token is a syntax
-    /// error.
-    void expectClosing(int closer, int opener, int line) throws LuaSyntaxError {
-        if (!skipIf(closer)) {
-            if (line == lexer.line) {
-                expect(closer);
+    /// Skips the closing token `closingToken`, which matches the token `openingToken` in `openingLine`. A missing
+    /// token is a syntax error.
+    void expectClosing(int closingToken, int openingToken, int openingLine) throws LuaSyntaxError {
+        if (!skipIf(closingToken)) {
+            if (openingLine == lexer.line) {
+                expect(closingToken);
             }
-            throw lexer.error("'" + Token.text(closer) + "' expected (to close '" + Token.text(opener) + "' at line "
-                    + line + ")");
+            throw lexer.error("'" + Token.text(closingToken) + "' expected (to close '" + Token.text(openingToken)
+                    + "' at line " + openingLine + ")");
         }
     }
 
     LuaString expectName() throws LuaSyntaxError {
         expect(Token.NAME);
-        var found = lexer.tokenString;
+        var name = lexer.tokenString;
         lexer.nextToken();
-        return found;
+        return name;
     }
 }

@@ -7,24 +7,24 @@ import org.jspecify.annotations.Nullable;
 final class Upvalue {
     static final int OBJECT_BYTES = 32;
 
-    private @Nullable Coroutine owner;
+    private @Nullable Coroutine owningCoroutine;
     private int index;
-    private @Nullable Object value;
+    private @Nullable Object closedValue;
 
     /// The traversal that last counted this variable. See [LiveMemory].
     private int lastTraversalId;
 
     Upvalue() {}
 
-    Upvalue(Coroutine owner, int stackIndex) {
-        this.owner = owner;
+    Upvalue(Coroutine owningCoroutine, int stackIndex) {
+        this.owningCoroutine = owningCoroutine;
         this.index = stackIndex;
     }
 
     /// The coroutine that this variable keeps alive; null once it is closed.
     @Nullable
-    Coroutine owner() {
-        return owner;
+    Coroutine owningCoroutine() {
+        return owningCoroutine;
     }
 
     int index() {
@@ -33,20 +33,20 @@ final class Upvalue {
 
     @Nullable
     Object get() {
-        return owner == null ? value : owner.stack[index];
+        return owningCoroutine == null ? closedValue : owningCoroutine.stack[index];
     }
 
     void set(@Nullable Object newValue) {
-        if (owner == null) {
-            value = newValue;
+        if (owningCoroutine == null) {
+            closedValue = newValue;
         } else {
-            owner.stack[index] = newValue;
+            owningCoroutine.stack[index] = newValue;
         }
     }
 
     void close() {
-        value = get();
-        owner = null;
+        closedValue = get();
+        owningCoroutine = null;
     }
 
     /// Counts this variable, its value, and the coroutine that it keeps alive while it is open.
@@ -55,7 +55,7 @@ final class Upvalue {
             lastTraversalId = memory.traversalId;
             memory.add(OBJECT_BYTES);
             memory.countValue(get());
-            memory.countValue(owner);
+            memory.countValue(owningCoroutine);
         }
     }
 }

@@ -57,15 +57,15 @@ class ChargedResultsTest {
     void numbersInARefusedConcatenationAreCharged() {
         long bytes = allocatedByRefusedConcatenation(1.0) - allocatedByRefusedConcatenation(LuaString.of("1"));
 
-        assertTrue(bytes > 100 * LuaString.OVERHEAD_BYTES, bytes + " bytes for 100 numbers");
+        assertTrue(bytes > 100 * LuaString.OBJECT_OVERHEAD_BYTES, bytes + " bytes for 100 numbers");
     }
 
     private long allocatedByRefusedConcatenation(Object part) {
         var text = "local long, part = ... return long" + " .. part".repeat(100);
         var run = new LuaRun(globals, 1 << 20);
 
-        var results =
-                LuaCalls.call(run, pcall, Scripts.compile(text).load(run), LuaString.wrap(new byte[1 << 20]), part);
+        var results = LuaCalls.call(
+                run, pcall, Scripts.compile(text).createMainClosure(run), LuaString.wrap(new byte[1 << 20]), part);
 
         assertEquals(LuaString.of("not enough memory"), results[1]);
         return run.totalAllocatedBytes();
@@ -73,7 +73,7 @@ class ChargedResultsTest {
 
     /// Measures only the last of three calls, so that shared constants do not count.
     private void check(HostCall call) {
-        var arguments = new @Nullable Object[call.count() - 1];
+        var arguments = new @Nullable Object[call.argumentCount() - 1];
         for (int i = 0; i < arguments.length; i++) {
             arguments[i] = call.at(i + 2);
         }

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 final class EmbeddingTest {
     @Test
     void readmeExampleWorks() throws LuaSyntaxError {
-        var setUp = LuaRun.forSetUp();
+        var setUp = LuaRun.unlimitedForSetup();
         var globals = new LuaTable();
         BaseLibrary.install(setUp, globals);
         var strings = Libraries.install(setUp, globals, new RandomSequence());
@@ -30,13 +30,14 @@ final class EmbeddingTest {
 
     @Test
     void hostCanReplaceReadOnlyGlobal() {
-        var setUp = LuaRun.forSetUp();
+        var setUp = LuaRun.unlimitedForSetup();
         var globals = new LuaTable();
         BaseLibrary.install(setUp, globals);
         globals.put(setUp, "words", LuaTable.of(setUp, new Object[0]));
         globals.setReadonly(true);
         var run = new LuaRun(globals);
-        globals.replace(LuaString.of("words"), LuaTable.of(run, new Object[] {LuaString.of("a"), LuaString.of("b")}));
+        globals.replaceExistingValue(
+                LuaString.of("words"), LuaTable.of(run, new Object[] {LuaString.of("a"), LuaString.of("b")}));
 
         assertEquals("a2", Scripts.eval(run, "return words[1] .. #words"));
         assertThrows(LuaError.class, () -> Scripts.compile("words = {}").execute(run));

@@ -70,7 +70,7 @@ final class LuaBoundsTest {
 
     @Test
     void tooManyNestedFunctionsAreRefused() {
-        var source = "local f " + "f = function() end ".repeat(Op.BX_MAX + 2);
+        var source = "local f " + "f = function() end ".repeat(Op.OPERAND_BX_MAX + 2);
 
         assertEquals("error: user_script:1: constant table overflow", Scripts.eval(source));
     }
@@ -210,7 +210,7 @@ final class LuaBoundsTest {
     void interruptActionRunsOnTheThreadOfTheRun() {
         var run = Scripts.run();
         var threads = new Thread[1];
-        run.interrupt(() -> threads[0] = Thread.currentThread());
+        run.runAtNextCheckpoint(() -> threads[0] = Thread.currentThread());
         Scripts.compile("for i = 1, 2 do end").execute(run);
         assertEquals(Thread.currentThread(), threads[0]);
     }
@@ -220,7 +220,7 @@ final class LuaBoundsTest {
         var globals = Scripts.globals();
         globals.setReadonly(false);
         var threads = new Thread[1];
-        globals.put(LuaRun.forSetUp(), "host", new HostFunction(call -> threads[0] = Thread.currentThread()));
+        globals.put(LuaRun.unlimitedForSetup(), "host", new HostFunction(call -> threads[0] = Thread.currentThread()));
         var run = new LuaRun(globals);
         Scripts.compile("coroutine.wrap(function() host() end)()").execute(run);
         assertEquals(Thread.currentThread(), threads[0]);
@@ -385,8 +385,8 @@ final class LuaBoundsTest {
 
     @Test
     void stoppedResizeOfATableFreesNoMemory() {
-        var table = new LuaTable(LuaRun.forSetUp(), 1_000, 0);
-        table.put(LuaRun.forSetUp(), 1_000, LuaString.EMPTY);
+        var table = new LuaTable(LuaRun.unlimitedForSetup(), 1_000, 0);
+        table.put(LuaRun.unlimitedForSetup(), 1_000, LuaString.EMPTY);
         var run = Scripts.run();
         long before = run.totalAllocatedBytes();
         run.stop();
@@ -412,7 +412,7 @@ final class LuaBoundsTest {
 
         assertThrows(LuaStopped.class, () -> Scripts.compile(source).execute(run, fail));
 
-        assertNull(kept.getFirst().upvalues[0].owner());
+        assertNull(kept.getFirst().upvalues[0].owningCoroutine());
     }
 
     @Test
@@ -456,13 +456,13 @@ final class LuaBoundsTest {
         var depths = new ArrayList<Integer>();
         var step = new HostFunction(_ -> {
             depths.add(run.compiledCallDepth);
-            LuaCode.pauseCompiledFunctions(depths.size() > 5);
+            LuaCode.setCompiledFunctionsPaused(depths.size() > 5);
         });
 
         try {
             assertEquals(60.0, code.execute(run, step)[0]);
         } finally {
-            LuaCode.pauseCompiledFunctions(false);
+            LuaCode.setCompiledFunctionsPaused(false);
         }
 
         assertEquals(List.of(2, 1, 1, 0, 0, 0, 0), depths.subList(5, depths.size()));

@@ -26,8 +26,8 @@ public final class Scripts {
             if (this == COMPILED) {
                 profile.compiledFunction = FunctionCompiler.compile(prototype);
             } else if (this == LOOPS_COMPILED) {
-                for (int pc = 0; pc < prototype.code.length; pc++) {
-                    int operation = Op.opcodeOf(prototype.code[pc]);
+                for (int pc = 0; pc < prototype.instructions.length; pc++) {
+                    int operation = Op.opcodeOf(prototype.instructions[pc]);
                     if (operation == Op.FORLOOP || operation == Op.JMP) {
                         FunctionCompiler.compileLoop(profile, pc, pc);
                     }
@@ -39,7 +39,7 @@ public final class Scripts {
         }
     }
 
-    private static final LuaRun SET_UP = LuaRun.forSetUp();
+    private static final LuaRun SET_UP = LuaRun.unlimitedForSetup();
 
     private Scripts() {}
 
@@ -49,7 +49,7 @@ public final class Scripts {
         BaseLibrary.install(SET_UP, globals);
         globals.put(SET_UP, "pcall", BaseLibrary.pcallForErrorReplies());
         Libraries.install(SET_UP, globals, new RandomSequence());
-        for (int slot = globals.nextSlot(-1); slot >= 0; slot = globals.nextSlot(slot)) {
+        for (int slot = globals.nextOccupiedSlot(-1); slot >= 0; slot = globals.nextOccupiedSlot(slot)) {
             if (globals.valueAt(slot) instanceof LuaTable library) {
                 library.setReadonly(library != globals);
             }
@@ -83,7 +83,7 @@ public final class Scripts {
         globals.put(SET_UP, "ARGV", list);
         globals.setReadonly(true);
         var run = new LuaRun(globals, memoryMax);
-        var metatable = StringLibrary.createMetatable(SET_UP, java.util.Objects.requireNonNull(strings));
+        var metatable = StringLibrary.createStringMetatable(SET_UP, java.util.Objects.requireNonNull(strings));
         metatable.setReadonly(true);
         run.setStringMetatable(metatable);
         return run;

@@ -17,7 +17,7 @@ public final class Stopping {
     /// then on.
     public static void assertStopped(LuaRun run, String source) throws InterruptedException {
         var started = new CountDownLatch(1);
-        run.interrupt(started::countDown);
+        run.runAtNextCheckpoint(started::countDown);
         var bean = ManagementFactory.getThreadMXBean();
         long runner = Thread.currentThread().threadId();
         long[] usedBefore = new long[1];

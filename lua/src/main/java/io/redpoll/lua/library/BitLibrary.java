@@ -12,13 +12,13 @@ import java.util.function.IntUnaryOperator;
 /// `bit`: operations on the bits of 32-bit integers, like LuaBitOp.
 public final class BitLibrary {
     /// Adding this to a number moves its integer part to the low bits of the sum.
-    private static final double INTEGER_BIAS = 0x1.8p52;
+    private static final double DOUBLE_TO_INT_ROUNDING_BIAS = 0x1.8p52;
 
-    private static final int HEX_DIGITS = 8;
+    private static final int HEX_DIGITS_MAX = 8;
 
     private BitLibrary() {}
 
-    public static LuaTable open(LuaRun run) {
+    public static LuaTable createLibraryTable(LuaRun run) {
         return new LibraryTable(run, 12)
                 .add("tobit", unaryFunction(a -> a))
                 .add("bnot", unaryFunction(a -> ~a))
@@ -35,12 +35,12 @@ public final class BitLibrary {
                 .table();
     }
 
-    private static int int32Argument(HostCall call, int number) {
-        var value = LuaNumbers.asNumber(call.at(number));
+    private static int int32Argument(HostCall call, int argumentNumber) {
+        var value = LuaNumbers.asNumber(call.at(argumentNumber));
         if (value == null) {
-            throw call.typeError(number, "number");
+            throw call.typeError(argumentNumber, "number");
         }
-        return (int) Double.doubleToRawLongBits(value + INTEGER_BIAS);
+        return (int) Double.doubleToRawLongBits(value + DOUBLE_TO_INT_ROUNDING_BIAS);
     }
 
     private static HostFunction.Body unaryFunction(IntUnaryOperator operator) {
@@ -50,7 +50,7 @@ public final class BitLibrary {
     private static HostFunction.Body reducingFunction(IntBinaryOperator operator) {
         return call -> {
             int result = int32Argument(call, 1);
-            for (int i = call.count(); i > 1; i--) {
+            for (int i = call.argumentCount(); i > 1; i--) {
                 result = operator.applyAsInt(result, int32Argument(call, i));
             }
             call.push((double) result);
@@ -66,12 +66,12 @@ public final class BitLibrary {
 
     private static void tohex(HostCall call) {
         int value = int32Argument(call, 1);
-        int requestedDigits = call.isAbsent(2) ? HEX_DIGITS : int32Argument(call, 2);
-        int count = (int) Math.min(Math.abs((long) requestedDigits), HEX_DIGITS);
-        String digits = requestedDigits < 0 ? "0123456789ABCDEF" : "0123456789abcdef";
-        byte[] text = new byte[count];
-        for (int i = 0; i < count; i++) {
-            text[i] = (byte) digits.charAt((value >>> (4 * (count - 1 - i))) & 0xf);
+        int requestedDigits = call.isArgumentAbsent(2) ? HEX_DIGITS_MAX : int32Argument(call, 2);
+        int digitCount = (int) Math.min(Math.abs((long) requestedDigits), HEX_DIGITS_MAX);
+        String hexAlphabet = requestedDigits < 0 ? "0123456789ABCDEF" : "0123456789abcdef";
+        byte[] text = new byte[digitCount];
+        for (int i = 0; i < digitCount; i++) {
+            text[i] = (byte) hexAlphabet.charAt((value >>> (4 * (digitCount - 1 - i))) & 0xf);
         }
         call.push(text.length == 0 ? LuaString.EMPTY : call.run().newString(text));
     }

@@ -32,11 +32,11 @@ final class ByteText {
         return (int) capacity;
     }
 
-    ByteText add(int value) {
+    ByteText add(int byteValue) {
         if (size == bytes.length) {
             ensureRoom(1);
         }
-        bytes[size++] = (byte) value;
+        bytes[size++] = (byte) byteValue;
         return this;
     }
 
@@ -62,32 +62,32 @@ final class ByteText {
         return this;
     }
 
-    ByteText addRepeated(int value, int count) {
+    ByteText addRepeated(int byteValue, int count) {
         if (count > 0) {
             ensureRoom(count);
-            Arrays.fill(bytes, size, size + count, (byte) value);
+            Arrays.fill(bytes, size, size + count, (byte) byteValue);
             size += count;
         }
         return this;
     }
 
     /// Adds the lowest bytes of a number, in little-endian or big-endian order.
-    ByteText addInteger(long value, int count, boolean isBigEndian) {
-        ensureRoom(count);
-        for (int i = 0; i < count; i++) {
-            int shift = 8 * (isBigEndian ? count - 1 - i : i);
+    ByteText addInteger(long value, int byteCount, boolean isBigEndian) {
+        ensureRoom(byteCount);
+        for (int i = 0; i < byteCount; i++) {
+            int shift = 8 * (isBigEndian ? byteCount - 1 - i : i);
             bytes[size++] = (byte) (shift < Long.SIZE ? value >>> shift : 0);
         }
         return this;
     }
 
-    private void ensureRoom(int count) {
-        long needed = (long) size + count;
-        if (needed > bytes.length) {
+    private void ensureRoom(int additionalBytes) {
+        long neededCapacity = (long) size + additionalBytes;
+        if (neededCapacity > bytes.length) {
             run.checkpoint();
-            long capacity = Math.max(needed, Math.min(2L * bytes.length, CAPACITY_MAX));
+            long capacity = Math.max(neededCapacity, Math.min(2L * bytes.length, CAPACITY_MAX));
             run.charge(capacity);
-            run.holdBytes(capacity - bytes.length);
+            run.adjustHostHeldBytes(capacity - bytes.length);
             bytes = Arrays.copyOf(bytes, checkedCapacity(capacity));
         }
     }
@@ -99,7 +99,7 @@ final class ByteText {
         }
         boolean isFull = size == bytes.length;
         run.chargeString(isFull ? 0 : size);
-        run.holdBytes(-bytes.length);
+        run.adjustHostHeldBytes(-bytes.length);
         return isFull ? LuaString.wrap(bytes) : LuaString.copyOf(bytes, 0, size);
     }
 }

@@ -9,7 +9,7 @@ final class FormatDirective {
     private static final int DEFAULT_PRECISION = 6;
 
     private final byte[] format;
-    private int position;
+    private int parseOffset;
     private boolean isLeftAligned;
     private boolean hasPlusFlag;
     private boolean hasSpaceFlag;
@@ -21,25 +21,25 @@ final class FormatDirective {
 
     /// Thrown for an invalid directive.
     static final class Malformed extends Exception {
-        final String errorText;
+        final String errorMessage;
 
-        Malformed(String errorText) {
-            super(errorText, null, false, false);
-            this.errorText = errorText;
+        Malformed(String errorMessage) {
+            super(errorMessage, null, false, false);
+            this.errorMessage = errorMessage;
         }
     }
 
-    /// @param from the index after the percent sign
-    FormatDirective(byte[] format, int from) throws Malformed {
+    /// @param flagsOffset the index after the percent sign
+    FormatDirective(byte[] format, int flagsOffset) throws Malformed {
         this.format = format;
-        this.position = from;
+        this.parseOffset = flagsOffset;
         while (tryParseFlag()) {}
-        if (position - from > FLAGS_MAX) {
+        if (parseOffset - flagsOffset > FLAGS_MAX) {
             throw new Malformed("invalid format (repeated flags)");
         }
         width = parseTwoDigits();
-        if (peek() == '.') {
-            position++;
+        if (peekByte() == '.') {
+            parseOffset++;
             precision = parseTwoDigits();
         }
         if (isAtDigit()) {
@@ -48,7 +48,7 @@ final class FormatDirective {
     }
 
     private boolean tryParseFlag() {
-        switch (peek()) {
+        switch (peekByte()) {
             case '-' -> isLeftAligned = true;
             case '+' -> hasPlusFlag = true;
             case ' ' -> hasSpaceFlag = true;
@@ -58,36 +58,36 @@ final class FormatDirective {
                 return false;
             }
         }
-        position++;
+        parseOffset++;
         return true;
     }
 
-    private int peek() {
-        return position < format.length ? format[position] : 0;
+    private int peekByte() {
+        return parseOffset < format.length ? format[parseOffset] : 0;
     }
 
     private boolean isAtDigit() {
-        return peek() >= '0' && peek() <= '9';
+        return peekByte() >= '0' && peekByte() <= '9';
     }
 
     /// Parses a number of at most two digits.
     private int parseTwoDigits() {
         int value = 0;
         for (int i = 0; i < 2 && isAtDigit(); i++) {
-            value = 10 * value + peek() - '0';
-            position++;
+            value = 10 * value + peekByte() - '0';
+            parseOffset++;
         }
         return value;
     }
 
     /// The letter of the directive, 0 if the format ends before it.
     int conversionLetter() {
-        return peek() & 0xff;
+        return peekByte() & 0xff;
     }
 
     /// The index after the letter.
-    int end() {
-        return position + 1;
+    int endOffset() {
+        return parseOffset + 1;
     }
 
     boolean hasPrecision() {
@@ -110,9 +110,9 @@ final class FormatDirective {
 
     /// Formats `%s`, up to the first zero byte.
     void writeString(ByteText out, byte[] value) {
-        int limit = hasPrecision() ? Math.min(precision, value.length) : value.length;
+        int lengthMax = hasPrecision() ? Math.min(precision, value.length) : value.length;
         int length = 0;
-        while (length < limit && value[length] != 0) {
+        while (length < lengthMax && value[length] != 0) {
             length++;
         }
         int padding = width - length;
@@ -162,16 +162,16 @@ final class FormatDirective {
     }
 
     private void writePaddedInteger(ByteText out, String prefix, String digits) {
-        String shown = precision == 0 && digits.equals("0") ? "" : digits;
-        int zeros = Math.max(precision - shown.length(), 0);
+        String shownDigits = precision == 0 && digits.equals("0") ? "" : digits;
+        int leadingZeroCount = Math.max(precision - shownDigits.length(), 0);
         if (isZeroPadded && !isLeftAligned && !hasPrecision()) {
-            zeros = width - prefix.length() - shown.length();
+            leadingZeroCount = width - prefix.length() - shownDigits.length();
         }
-        int padding = width - prefix.length() - Math.max(zeros, 0) - shown.length();
+        int padding = width - prefix.length() - Math.max(leadingZeroCount, 0) - shownDigits.length();
         if (!isLeftAligned) {
             out.addRepeated(' ', padding);
         }
-        out.add(prefix).addRepeated('0', zeros).add(shown);
+        out.add(prefix).addRepeated('0', leadingZeroCount).add(shownDigits);
         if (isLeftAligned) {
             out.addRepeated(' ', padding);
         }
@@ -196,11 +196,12 @@ final class FormatDirective {
     }
 
     private String formatMagnitude(double magnitude) {
-        int places = hasPrecision() ? precision : DEFAULT_PRECISION;
+        int decimalPlaces = hasPrecision() ? precision : DEFAULT_PRECISION;
         return switch (conversionLetter()) {
-            case 'f' -> formatPlain(DecimalDigits.roundToPlaces(magnitude, places), places);
-            case 'e', 'E' -> formatScientific(DecimalDigits.roundToSignificant(magnitude, places + 1), places);
-            default -> formatGeneral(magnitude, Math.max(places, 1));
+            case 'f' -> formatFixedPoint(DecimalDigits.roundToPlaces(magnitude, decimalPlaces), decimalPlaces);
+            case 'e', 'E' ->
+                formatScientific(DecimalDigits.roundToSignificant(magnitude, decimalPlaces + 1), decimalPlaces);
+            default -> formatGeneral(magnitude, Math.max(decimalPlaces, 1));
         };
     }
 
@@ -209,17 +210,21 @@ final class FormatDirective {
         int exponent = digits.pointPosition() - 1;
         if (exponent >= -4 && exponent < digitCount) {
             int places = digitCount - 1 - exponent;
-            return formatPlain(
-                    digits, isAlternateForm ? places : Math.clamp(digits.count() - digits.pointPosition(), 0, places));
+            return formatFixedPoint(
+                    digits,
+                    isAlternateForm
+                            ? places
+                            : Math.clamp(digits.significantCount() - digits.pointPosition(), 0, places));
         }
         // As in glibc: if only rounding makes the number too large for fixed-point notation, it is written with a point
         // but without decimal places.
         boolean roundsUpToPowerOfTen = exponent == digitCount && magnitude < StrictMath.pow(10, digitCount);
         return formatScientific(
-                digits, isAlternateForm && !roundsUpToPowerOfTen ? digitCount - 1 : Math.max(digits.count() - 1, 0));
+                digits,
+                isAlternateForm && !roundsUpToPowerOfTen ? digitCount - 1 : Math.max(digits.significantCount() - 1, 0));
     }
 
-    private String formatPlain(DecimalDigits digits, int places) {
+    private String formatFixedPoint(DecimalDigits digits, int places) {
         var text = new StringBuilder();
         if (digits.pointPosition() <= 0) {
             text.append('0');
@@ -242,11 +247,11 @@ final class FormatDirective {
         return text.append(Math.abs(exponent)).toString();
     }
 
-    private void appendDecimalPlaces(StringBuilder text, DecimalDigits digits, int from, int places) {
+    private void appendDecimalPlaces(StringBuilder text, DecimalDigits digits, int firstDigitIndex, int places) {
         if (places > 0 || isAlternateForm) {
             text.append('.');
         }
-        for (int i = from; i < from + places; i++) {
+        for (int i = firstDigitIndex; i < firstDigitIndex + places; i++) {
             text.append((char) digits.digitAt(i));
         }
     }

@@ -10,11 +10,11 @@ import io.redpoll.lua.LuaTable;
 /// As in Redis, a change of the settings holds for all later scripts. Scripts run on several threads, so a script
 /// changes a copy, which replaces the shared settings when the script ends.
 public final class JsonLibrary {
-    private final boolean isShared;
+    private final boolean isSharedByAllScripts;
     private volatile JsonSettings settings = new JsonSettings();
 
-    private JsonLibrary(boolean isShared) {
-        this.isShared = isShared;
+    private JsonLibrary(boolean isSharedByAllScripts) {
+        this.isSharedByAllScripts = isSharedByAllScripts;
     }
 
     /// The settings that a running script has changed.
@@ -26,7 +26,7 @@ public final class JsonLibrary {
     }
 
     /// Creates the library's table, which runs on any thread may share.
-    public static LuaTable open(LuaRun run) {
+    public static LuaTable createSharedLibraryTable(LuaRun run) {
         return new JsonLibrary(true).table(run);
     }
 
@@ -49,30 +49,32 @@ public final class JsonLibrary {
     }
 
     private JsonSettings currentSettings(HostCall call) {
-        return isShared && call.run().pendingSharedChange() instanceof Change own ? own.changedSettings : settings;
+        return isSharedByAllScripts && call.run().pendingSharedStateUpdate() instanceof Change pendingChange
+                ? pendingChange.changedSettings
+                : settings;
     }
 
     /// The settings for a function that changes them if it has arguments.
     private JsonSettings writableSettings(HostCall call) {
-        if (isShared && call.count() > 0 && call.run().pendingSharedChange() == null) {
-            call.run().setPendingSharedChange(new Change(this, settings.copy()));
+        if (isSharedByAllScripts && call.argumentCount() > 0 && call.run().pendingSharedStateUpdate() == null) {
+            call.run().setPendingSharedStateUpdate(new Change(this, settings.copy()));
         }
         return currentSettings(call);
     }
 
     private static void checkOneArgument(HostCall call) {
-        if (call.count() != 1) {
+        if (call.argumentCount() != 1) {
             throw call.argumentError(1, "expected 1 argument");
         }
     }
 
     private void encode(HostCall call) {
         checkOneArgument(call);
-        call.push(new JsonWriter(call, currentSettings(call)).write(call.at(1)));
+        call.push(new JsonWriter(call, currentSettings(call)).encode(call.at(1)));
     }
 
     private void decode(HostCall call) {
         checkOneArgument(call);
-        new JsonReader(call, currentSettings(call), call.stringArgument(1).bytes()).read();
+        new JsonReader(call, currentSettings(call), call.stringArgument(1).bytes()).decodeAndPushValue();
     }
 }

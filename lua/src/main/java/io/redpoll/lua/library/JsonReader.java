@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads a value from JSON. Nested values are kept in a list, not on Java's stack. The nesting limit is that of the
 /// reference implementation's stack.
 final class JsonReader {
-    private static final int STACK_SLOTS_MAX = 8000;
+    private static final int LUA_STACK_SLOTS_MAX = 8000;
 
     /// An object or array that is being read.
     private static final class Container {
@@ -20,7 +20,7 @@ final class JsonReader {
         boolean hasElements;
 
         @Nullable
-        Object key;
+        Object pendingKey;
 
         Container(LuaTable table, boolean isObject) {
             this.table = table;
@@ -28,7 +28,7 @@ final class JsonReader {
         }
 
         /// How many stack slots the reference implementation uses for this container while a nested value is read.
-        int stackSlots() {
+        int luaStackSlotCount() {
             return isObject ? 2 : 1;
         }
     }
@@ -36,8 +36,8 @@ final class JsonReader {
     private final HostCall call;
     private final JsonSettings settings;
     private final JsonTokens tokens;
-    private final ArrayDeque<Container> containers = new ArrayDeque<>();
-    private int usedStackSlots = 1;
+    private final ArrayDeque<Container> openContainers = new ArrayDeque<>();
+    private int usedLuaStackSlots = 1;
 
     JsonReader(HostCall call, JsonSettings settings, byte[] json) {
         this.call = call;
@@ -49,32 +49,32 @@ final class JsonReader {
     }
 
     /// Reads the single top-level value of the text and pushes it.
-    void read() {
-        tokens.next();
+    void decodeAndPushValue() {
+        tokens.readNextToken();
         readValue();
-        for (var container = containers.peek(); container != null; container = containers.peek()) {
+        for (var container = openContainers.peek(); container != null; container = openContainers.peek()) {
             call.run().checkpoint();
-            readNext(container);
+            readElementOrContainerEnd(container);
         }
-        tokens.next();
-        if (tokens.type() != JsonTokens.Type.END) {
+        tokens.readNextToken();
+        if (tokens.tokenType() != JsonTokens.Type.END) {
             throw unexpectedTokenError("the end");
         }
     }
 
     /// Reads the next element of a container, or its closing bracket.
-    private void readNext(Container container) {
-        tokens.next();
+    private void readElementOrContainerEnd(Container container) {
+        tokens.readNextToken();
         boolean isObject = container.isObject;
-        if (tokens.type() == (isObject ? JsonTokens.Type.OBJECT_END : JsonTokens.Type.ARRAY_END)) {
-            usedStackSlots -= containers.pop().stackSlots();
+        if (tokens.tokenType() == (isObject ? JsonTokens.Type.OBJECT_END : JsonTokens.Type.ARRAY_END)) {
+            usedLuaStackSlots -= openContainers.pop().luaStackSlotCount();
             return;
         }
         if (container.hasElements) {
-            if (tokens.type() != JsonTokens.Type.COMMA) {
+            if (tokens.tokenType() != JsonTokens.Type.COMMA) {
                 throw unexpectedTokenError(isObject ? "comma or object end" : "comma or array end");
             }
-            tokens.next();
+            tokens.readNextToken();
         }
         container.hasElements = true;
         readElement(container);
@@ -83,23 +83,23 @@ final class JsonReader {
     /// Reads one element of an array, or one key and value of an object. The first token has already been read.
     private void readElement(Container container) {
         if (container.isObject) {
-            if (tokens.type() != JsonTokens.Type.STRING) {
+            if (tokens.tokenType() != JsonTokens.Type.STRING) {
                 throw unexpectedTokenError("object key string");
             }
-            container.key = tokens.value();
-            tokens.next();
-            if (tokens.type() != JsonTokens.Type.COLON) {
+            container.pendingKey = tokens.tokenValue();
+            tokens.readNextToken();
+            if (tokens.tokenType() != JsonTokens.Type.COLON) {
                 throw unexpectedTokenError("colon");
             }
-            tokens.next();
+            tokens.readNextToken();
         }
         readValue();
     }
 
     private void readValue() {
-        switch (tokens.type()) {
-            case STRING, NUMBER, BOOLEAN -> addValue(tokens.value());
-            case NULL -> addValue(LuaNull.VALUE);
+        switch (tokens.tokenType()) {
+            case STRING, NUMBER, BOOLEAN -> addValueToParentOrPush(tokens.tokenValue());
+            case NULL -> addValueToParentOrPush(LuaNull.VALUE);
             case OBJECT_BEGIN -> beginContainer(true);
             case ARRAY_BEGIN -> beginContainer(false);
             default -> throw unexpectedTokenError("value");
@@ -107,32 +107,33 @@ final class JsonReader {
     }
 
     private void beginContainer(boolean isObject) {
-        int depth = containers.size() + 1;
-        int needed = isObject ? 3 : 2;
-        if (depth > settings.decodeDepthMax() || usedStackSlots + needed > STACK_SLOTS_MAX) {
-            throw call.error("Found too many nested data structures (" + depth + ") at character " + tokens.position());
+        int depth = openContainers.size() + 1;
+        int neededStackSlots = isObject ? 3 : 2;
+        if (depth > settings.decodeDepthMax() || usedLuaStackSlots + neededStackSlots > LUA_STACK_SLOTS_MAX) {
+            throw call.error(
+                    "Found too many nested data structures (" + depth + ") at character " + tokens.readOffset());
         }
         var container = new Container(new LuaTable(call.run(), 0, 0), isObject);
-        addValue(container.table);
-        containers.push(container);
-        usedStackSlots += container.stackSlots();
+        addValueToParentOrPush(container.table);
+        openContainers.push(container);
+        usedLuaStackSlots += container.luaStackSlotCount();
     }
 
     /// Adds a value to the current container, or makes it the result. A table is added before it is filled, so that its
     /// memory counts.
-    private void addValue(@Nullable Object value) {
-        var parent = containers.peek();
+    private void addValueToParentOrPush(@Nullable Object value) {
+        var parent = openContainers.peek();
         if (parent == null) {
             call.push(value);
         } else if (parent.isObject) {
-            parent.table.put(call.run(), parent.key, value);
+            parent.table.put(call.run(), parent.pendingKey, value);
         } else {
             parent.table.put(call.run(), parent.index++, value);
         }
     }
 
     private LuaError unexpectedTokenError(String expected) {
-        return call.error("Expected " + expected + " but found " + tokens.description() + " at character "
+        return call.error("Expected " + expected + " but found " + tokens.tokenDescription() + " at character "
                 + (tokens.index() + 1));
     }
 }

@@ -22,10 +22,10 @@ final class JsonTokens {
         END("T_END"),
         ERROR("T_ERROR");
 
-        final String description;
+        final String nameInErrors;
 
-        Type(String description) {
-            this.description = description;
+        Type(String nameInErrors) {
+            this.nameInErrors = nameInErrors;
         }
     }
 
@@ -35,10 +35,10 @@ final class JsonTokens {
     /// A buffer for strings with escapes, as long as the text.
     private byte[] unescapedBytes = new byte[0];
     private int unescapedLength;
-    private int position;
+    private int readOffset;
     private int index;
-    private Type type = Type.END;
-    private @Nullable Object value;
+    private Type tokenType = Type.END;
+    private @Nullable Object tokenValue;
     private String errorText = "";
 
     JsonTokens(LuaRun run, JsonSettings settings, byte[] json) {
@@ -47,14 +47,14 @@ final class JsonTokens {
         this.json = json;
     }
 
-    Type type() {
-        return type;
+    Type tokenType() {
+        return tokenType;
     }
 
     /// The value of a string, number or boolean.
     @Nullable
-    Object value() {
-        return value;
+    Object tokenValue() {
+        return tokenValue;
     }
 
     /// The index in the text at which the token begins, or at which the error was found.
@@ -63,23 +63,23 @@ final class JsonTokens {
     }
 
     /// The index after the token.
-    int position() {
-        return position;
+    int readOffset() {
+        return readOffset;
     }
 
-    String description() {
-        return type == Type.ERROR ? errorText : type.description;
+    String tokenDescription() {
+        return tokenType == Type.ERROR ? errorText : tokenType.nameInErrors;
     }
 
-    private int peek(int ahead) {
-        return position + ahead < json.length ? json[position + ahead] & 0xff : 0;
+    private int peek(int bytesAhead) {
+        return readOffset + bytesAhead < json.length ? json[readOffset + bytesAhead] & 0xff : 0;
     }
 
-    void next() {
+    void readNextToken() {
         while (peek(0) == ' ' || peek(0) == '\t' || peek(0) == '\n' || peek(0) == '\r') {
-            position++;
+            readOffset++;
         }
-        index = position;
+        index = readOffset;
         switch (peek(0)) {
             case '{' -> readPunctuation(Type.OBJECT_BEGIN);
             case '}' -> readPunctuation(Type.OBJECT_END);
@@ -87,7 +87,7 @@ final class JsonTokens {
             case ']' -> readPunctuation(Type.ARRAY_END);
             case ':' -> readPunctuation(Type.COLON);
             case ',' -> readPunctuation(Type.COMMA);
-            case 0 -> type = Type.END;
+            case 0 -> tokenType = Type.END;
             case '"' -> readString();
             case '-', '0', '1', '2', '3', '4', '5', '6', '7', '8', '9' -> {
                 if (!settings.decodesInvalidNumbers() && isAtNonJsonNumber()) {
@@ -96,23 +96,23 @@ final class JsonTokens {
                     readNumber();
                 }
             }
-            case 'f', 'i', 'I', 'n', 'N', 't', '+' -> readWord();
+            case 'f', 'i', 'I', 'n', 'N', 't', '+' -> readKeywordOrSpecialNumber();
             default -> setErrorToken("invalid token");
         }
     }
 
-    private void readPunctuation(Type found) {
-        type = found;
-        position++;
+    private void readPunctuation(Type tokenKind) {
+        tokenType = tokenKind;
+        readOffset++;
     }
 
     private void setErrorToken(String message) {
-        type = Type.ERROR;
-        index = position;
+        tokenType = Type.ERROR;
+        index = readOffset;
         errorText = message;
     }
 
-    private void readWord() {
+    private void readKeywordOrSpecialNumber() {
         if (isAtWord("true", 4)) {
             readConstant(Type.BOOLEAN, true, 4);
         } else if (isAtWord("false", 5)) {
@@ -135,10 +135,10 @@ final class JsonTokens {
         return true;
     }
 
-    private void readConstant(Type found, @Nullable Object constantValue, int length) {
-        type = found;
-        value = constantValue;
-        position += length;
+    private void readConstant(Type tokenKind, @Nullable Object constantValue, int length) {
+        tokenType = tokenKind;
+        tokenValue = constantValue;
+        readOffset += length;
     }
 
     /// Whether it is a number that C can parse but JSON does not allow.
@@ -146,18 +146,18 @@ final class JsonTokens {
         if (peek(0) == '+') {
             return true;
         }
-        int from = peek(0) == '-' ? 1 : 0;
-        int first = peek(from);
+        int signLength = peek(0) == '-' ? 1 : 0;
+        int first = peek(signLength);
         if (first == '0') {
-            int second = peek(from + 1);
+            int second = peek(signLength + 1);
             return (second | 0x20) == 'x' || (second >= '0' && second <= '9');
         }
-        return first > '9' && (matchesIgnoringCase(from, "inf") || matchesIgnoringCase(from, "nan"));
+        return first > '9' && (matchesIgnoringCase(signLength, "inf") || matchesIgnoringCase(signLength, "nan"));
     }
 
-    private boolean matchesIgnoringCase(int from, String word) {
+    private boolean matchesIgnoringCase(int bytesAhead, String word) {
         for (int i = 0; i < word.length(); i++) {
-            if ((peek(from + i) | 0x20) != word.charAt(i)) {
+            if ((peek(bytesAhead + i) | 0x20) != word.charAt(i)) {
                 return false;
             }
         }
@@ -165,109 +165,114 @@ final class JsonTokens {
     }
 
     private void readNumber() {
-        var number = new NumberScan(json, position, json.length);
+        var number = new NumberScan(json, readOffset, json.length);
         if (number.hasNumber()) {
-            type = Type.NUMBER;
-            value = number.value();
-            position = number.end();
+            tokenType = Type.NUMBER;
+            tokenValue = number.value();
+            readOffset = number.indexAfterNumber();
         } else {
             setErrorToken("invalid number");
         }
     }
 
     private void readString() {
-        position++;
-        int from = position;
-        while (position < json.length && json[position] != '"' && json[position] != '\\' && json[position] != 0) {
-            position++;
+        readOffset++;
+        int stringStartOffset = readOffset;
+        while (readOffset < json.length
+                && json[readOffset] != '"'
+                && json[readOffset] != '\\'
+                && json[readOffset] != 0) {
+            readOffset++;
         }
         if (peek(0) == '"') {
-            finishString(json, from, position);
+            finishString(json, stringStartOffset, readOffset);
         } else {
-            readStringWithEscapes(from);
+            readStringWithEscapes(stringStartOffset);
         }
     }
 
     private void finishString(byte[] bytes, int from, int to) {
         run.chargeString(to - from);
-        type = Type.STRING;
-        value = LuaString.copyOf(bytes, from, to);
-        position++;
+        tokenType = Type.STRING;
+        tokenValue = LuaString.copyOf(bytes, from, to);
+        readOffset++;
     }
 
     /// Reads the rest of a string, from the first escape on.
-    private void readStringWithEscapes(int from) {
+    private void readStringWithEscapes(int stringStartOffset) {
         if (unescapedBytes.length == 0) {
             run.chargeAndHold(json.length);
             unescapedBytes = new byte[json.length];
         }
-        unescapedLength = position - from;
-        System.arraycopy(json, from, unescapedBytes, 0, unescapedLength);
+        unescapedLength = readOffset - stringStartOffset;
+        System.arraycopy(json, stringStartOffset, unescapedBytes, 0, unescapedLength);
         while (peek(0) != '"') {
             if (peek(0) == 0) {
                 setErrorToken("unexpected end of string");
                 return;
             }
             if (peek(0) != '\\') {
-                append(json[position++]);
-            } else if (!readEscape()) {
+                appendUnescapedByte(json[readOffset++]);
+            } else if (!tryReadEscape()) {
                 return;
             }
         }
         finishString(unescapedBytes, 0, unescapedLength);
     }
 
-    private void append(int c) {
+    private void appendUnescapedByte(int c) {
         unescapedBytes[unescapedLength++] = (byte) c;
     }
 
-    private boolean readEscape() {
+    private boolean tryReadEscape() {
         int c = peek(1);
         switch (c) {
-            case '"', '\\', '/' -> append(c);
-            case 'b' -> append('\b');
-            case 't' -> append('\t');
-            case 'n' -> append('\n');
-            case 'f' -> append('\f');
-            case 'r' -> append('\r');
+            case '"', '\\', '/' -> appendUnescapedByte(c);
+            case 'b' -> appendUnescapedByte('\b');
+            case 't' -> appendUnescapedByte('\t');
+            case 'n' -> appendUnescapedByte('\n');
+            case 'f' -> appendUnescapedByte('\f');
+            case 'r' -> appendUnescapedByte('\r');
             case 'u' -> {
-                return readUnicodeEscape();
+                return tryReadUnicodeEscape();
             }
             default -> {
                 setErrorToken("invalid escape code");
                 return false;
             }
         }
-        position += 2;
+        readOffset += 2;
         return true;
     }
 
-    private boolean readUnicodeEscape() {
-        int unit = peekFourHexDigits(2);
-        int length = 6;
-        if ((unit & 0xf800) == 0xd800) {
-            int low = (unit & 0x400) == 0 && peek(6) == '\\' && peek(7) == 'u' ? peekFourHexDigits(8) : -1;
-            if (low < 0 || (low & 0xfc00) != 0xdc00) {
-                unit = -1;
+    private boolean tryReadUnicodeEscape() {
+        int codePoint = peekFourHexDigits(2);
+        int escapeLength = 6;
+        if ((codePoint & 0xf800) == 0xd800) {
+            int lowSurrogate =
+                    (codePoint & 0x400) == 0 && peek(6) == '\\' && peek(7) == 'u' ? peekFourHexDigits(8) : -1;
+            if (lowSurrogate < 0 || (lowSurrogate & 0xfc00) != 0xdc00) {
+                codePoint = -1;
             } else {
-                unit = (((unit & 0x3ff) << 10) | (low & 0x3ff)) + 0x10000;
-                length = 12;
+                codePoint = (((codePoint & 0x3ff) << 10) | (lowSurrogate & 0x3ff)) + 0x10000;
+                escapeLength = 12;
             }
         }
-        if (unit < 0) {
+        if (codePoint < 0) {
             setErrorToken("invalid unicode escape code");
             return false;
         }
-        appendUtf8(unit);
-        position += length;
+        appendUtf8(codePoint);
+        readOffset += escapeLength;
         return true;
     }
 
-    /// Parses four hexadecimal digits that begin `ahead` bytes after the current position; -1 if they are not valid.
-    private int peekFourHexDigits(int ahead) {
+    /// Parses four hexadecimal digits that begin `bytesAhead` bytes after the current position; -1 if they are not
+    /// valid.
+    private int peekFourHexDigits(int bytesAhead) {
         int result = 0;
         for (int i = 0; i < 4; i++) {
-            int digit = Character.digit(peek(ahead + i), 16);
+            int digit = Character.digit(peek(bytesAhead + i), 16);
             if (digit < 0) {
                 return -1;
             }
@@ -278,13 +283,13 @@ final class JsonTokens {
 
     private void appendUtf8(int codePoint) {
         if (codePoint < 0x80) {
-            append(codePoint);
+            appendUnescapedByte(codePoint);
             return;
         }
         int continuationBytes = codePoint < 0x800 ? 1 : codePoint < 0x10000 ? 2 : 3;
-        append((0xf80 >> continuationBytes) | (codePoint >> (6 * continuationBytes)));
+        appendUnescapedByte((0xf80 >> continuationBytes) | (codePoint >> (6 * continuationBytes)));
         for (int i = continuationBytes - 1; i >= 0; i--) {
-            append(0x80 | ((codePoint >> (6 * i)) & 0x3f));
+            appendUnescapedByte(0x80 | ((codePoint >> (6 * i)) & 0x3f));
         }
     }
 }

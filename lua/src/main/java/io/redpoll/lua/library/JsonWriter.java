@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
 
 /// Writes a value as JSON. Nested values are kept in a list, not on Java's stack.
 final class JsonWriter {
-    private static final int STACK_SLOTS_MAX = 8000;
+    private static final int LUA_STACK_SLOTS_MAX = 8000;
     private static final int STACK_SLOTS_PER_TABLE = 3;
     /// The replacement for each byte of a string, null if the byte stays.
-    private static final @Nullable String[] ESCAPES = buildEscapes();
+    private static final @Nullable String[] ESCAPE_BY_BYTE = buildEscapes();
 
     /// A table that is being written.
     private static final class Level {
@@ -23,7 +23,7 @@ final class JsonWriter {
         /// Number of items in an array; 0 for an object.
         final int arrayLength;
         int index;
-        int tableSlot = -1;
+        int currentTableSlot = -1;
 
         Level(LuaTable table, int arrayLength) {
             this.table = table;
@@ -35,21 +35,21 @@ final class JsonWriter {
         }
 
         /// How many stack slots the reference implementation uses while it writes an item.
-        int stackSlots() {
+        int luaStackSlotCount() {
             return isArray() ? 1 : 2;
         }
     }
 
     private final HostCall call;
     private final JsonSettings settings;
-    private final ByteText text;
+    private final ByteText jsonText;
     private final ArrayDeque<Level> openTables = new ArrayDeque<>();
-    private int usedStackSlots = 1;
+    private int usedLuaStackSlots = 1;
 
     JsonWriter(HostCall call, JsonSettings settings) {
         this.call = call;
         this.settings = settings;
-        this.text = new ByteText(call.run());
+        this.jsonText = new ByteText(call.run());
     }
 
     private static @Nullable String[] buildEscapes() {
@@ -73,91 +73,92 @@ final class JsonWriter {
         return "\\u00" + Character.forDigit(c >> 4, 16) + Character.forDigit(c & 0xf, 16);
     }
 
-    LuaString write(@Nullable Object value) {
-        beginValue(value);
-        for (var level = openTables.peek(); level != null; level = openTables.peek()) {
+    LuaString encode(@Nullable Object value) {
+        writeScalarOrBeginTable(value);
+        for (var openTable = openTables.peek(); openTable != null; openTable = openTables.peek()) {
             call.run().checkpoint();
-            if (level.isArray()) {
-                writeNextArrayItem(level);
+            if (openTable.isArray()) {
+                writeNextArrayItem(openTable);
             } else {
-                writeNextObjectMember(level);
+                writeNextObjectMember(openTable);
             }
         }
-        return text.toLuaString();
+        return jsonText.toLuaString();
     }
 
-    private void writeNextArrayItem(Level level) {
-        if (level.index == level.arrayLength) {
-            endTable(level, ']');
+    private void writeNextArrayItem(Level openTable) {
+        if (openTable.index == openTable.arrayLength) {
+            endTable(openTable, ']');
             return;
         }
-        if (level.index++ > 0) {
-            text.add(',');
+        if (openTable.index++ > 0) {
+            jsonText.add(',');
         }
-        beginValue(level.table.get(level.index));
+        writeScalarOrBeginTable(openTable.table.get(openTable.index));
     }
 
-    private void writeNextObjectMember(Level level) {
-        int previousSlot = level.tableSlot;
-        level.tableSlot = level.table.nextSlot(previousSlot);
-        if (level.tableSlot < 0) {
-            endTable(level, '}');
+    private void writeNextObjectMember(Level openTable) {
+        int previousSlot = openTable.currentTableSlot;
+        openTable.currentTableSlot = openTable.table.nextOccupiedSlot(previousSlot);
+        if (openTable.currentTableSlot < 0) {
+            endTable(openTable, '}');
             return;
         }
         if (previousSlot >= 0) {
-            text.add(',');
+            jsonText.add(',');
         }
-        switch (level.table.keyAt(level.tableSlot)) {
+        switch (openTable.table.keyAt(openTable.currentTableSlot)) {
             case Double number -> {
-                text.add('"');
-                write(number.doubleValue());
-                text.add("\":");
+                jsonText.add('"');
+                writeNumber(number.doubleValue());
+                jsonText.add("\":");
             }
             case LuaString string -> {
-                write(string);
-                text.add(':');
+                writeQuotedString(string);
+                jsonText.add(':');
             }
             case null, default ->
-                throw serializationError(level.table.keyAt(level.tableSlot), "table key must be a number or string");
+                throw serializationError(
+                        openTable.table.keyAt(openTable.currentTableSlot), "table key must be a number or string");
         }
-        beginValue(level.table.valueAt(level.tableSlot));
+        writeScalarOrBeginTable(openTable.table.valueAt(openTable.currentTableSlot));
     }
 
-    private void endTable(Level level, char bracket) {
-        text.add(bracket);
+    private void endTable(Level openTable, char bracket) {
+        jsonText.add(bracket);
         openTables.pop();
-        usedStackSlots -= level.stackSlots();
+        usedLuaStackSlots -= openTable.luaStackSlotCount();
     }
 
     /// Writes a value; for a table, only its beginning.
-    private void beginValue(@Nullable Object value) {
+    private void writeScalarOrBeginTable(@Nullable Object value) {
         switch (value) {
-            case LuaString string -> write(string);
-            case Double number -> write(number.doubleValue());
-            case Boolean flag -> text.add(flag ? "true" : "false");
+            case LuaString string -> writeQuotedString(string);
+            case Double number -> writeNumber(number.doubleValue());
+            case Boolean flag -> jsonText.add(flag ? "true" : "false");
             case LuaTable table -> beginTable(table);
-            case LuaNull _ -> text.add("null");
-            case null -> text.add("null");
+            case LuaNull _ -> jsonText.add("null");
+            case null -> jsonText.add("null");
             default -> throw serializationError(value, "type not supported");
         }
     }
 
     private void beginTable(LuaTable table) {
         int depth = openTables.size() + 1;
-        if (depth > settings.encodeDepthMax() || usedStackSlots + STACK_SLOTS_PER_TABLE > STACK_SLOTS_MAX) {
+        if (depth > settings.encodeDepthMax() || usedLuaStackSlots + STACK_SLOTS_PER_TABLE > LUA_STACK_SLOTS_MAX) {
             throw call.error("Cannot serialise, excessive nesting (" + depth + ")");
         }
-        var level = new Level(table, Math.max(lengthIfArray(table), 0));
-        text.add(level.isArray() ? '[' : '{');
-        openTables.push(level);
-        usedStackSlots += level.stackSlots();
+        var openTable = new Level(table, Math.max(lengthIfArray(table), 0));
+        jsonText.add(openTable.isArray() ? '[' : '{');
+        openTables.push(openTable);
+        usedLuaStackSlots += openTable.luaStackSlotCount();
     }
 
     /// The greatest index if all keys are whole numbers from 1 on, otherwise -1.
     private int lengthIfArray(LuaTable table) {
         int indexMax = 0;
-        int items = 0;
-        for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
+        int itemCount = 0;
+        for (int slot = table.nextOccupiedSlot(-1); slot >= 0; slot = table.nextOccupiedSlot(slot)) {
             call.run().checkpoint();
             if (!(table.keyAt(slot) instanceof Double key) || key < 1 || Math.floor(key) != key) {
                 return -1;
@@ -165,9 +166,9 @@ final class JsonWriter {
             if (key > indexMax) {
                 indexMax = StringFormat.toInt(key);
             }
-            items++;
+            itemCount++;
         }
-        if (settings.isTooSparse(indexMax, items)) {
+        if (settings.isTooSparse(indexMax, itemCount)) {
             if (!settings.convertsSparseArrays()) {
                 throw serializationError(table, "excessively sparse array");
             }
@@ -180,33 +181,33 @@ final class JsonWriter {
         return call.error("Cannot serialise " + LuaValues.typeName(value) + ": " + reason);
     }
 
-    private void write(double number) {
+    private void writeNumber(double number) {
         if (!Double.isFinite(number)) {
             writeNanOrInfinity(number);
         } else {
-            text.add(LuaNumbers.format(number, settings.numberPrecision()));
+            jsonText.add(LuaNumbers.format(number, settings.numberPrecision()));
         }
     }
 
     private void writeNanOrInfinity(double number) {
         switch (settings.invalidNumberEncoding()) {
             case 0 -> throw serializationError(number, "must not be NaN or Inf");
-            case JsonSettings.INVALID_AS_NULL -> text.add("null");
-            default -> text.add(Double.isNaN(number) ? "nan" : LuaNumbers.format(number));
+            case JsonSettings.ENCODE_INVALID_NUMBER_AS_NULL -> jsonText.add("null");
+            default -> jsonText.add(Double.isNaN(number) ? "nan" : LuaNumbers.format(number));
         }
     }
 
-    private void write(LuaString string) {
+    private void writeQuotedString(LuaString string) {
         byte[] bytes = string.bytes();
-        text.add('"');
-        int from = 0;
+        jsonText.add('"');
+        int unwrittenOffset = 0;
         for (int i = 0; i < bytes.length; i++) {
-            var escape = ESCAPES[bytes[i] & 0xff];
+            var escape = ESCAPE_BY_BYTE[bytes[i] & 0xff];
             if (escape != null) {
-                text.add(bytes, from, i).add(escape);
-                from = i + 1;
+                jsonText.add(bytes, unwrittenOffset, i).add(escape);
+                unwrittenOffset = i + 1;
             }
         }
-        text.add(bytes, from, bytes.length).add('"');
+        jsonText.add(bytes, unwrittenOffset, bytes.length).add('"');
     }
 }

@@ -12,16 +12,16 @@ public final class Libraries {
     ///
     /// @param random for `math.random`; Redis has one sequence for all scripts
     public static LuaTable install(LuaRun run, LuaTable globals, RandomSequence random) {
-        var strings = StringLibrary.open(run);
-        globals.put(run, "string", strings);
-        globals.put(run, "table", TableLibrary.open(run));
-        globals.put(run, "math", MathLibrary.open(run, random));
-        globals.put(run, "bit", BitLibrary.open(run));
-        globals.put(run, "cjson", JsonLibrary.open(run));
-        globals.put(run, "cmsgpack", MessagePackLibrary.open(run));
-        globals.put(run, "struct", StructLibrary.open(run));
-        var metatable = StringLibrary.createMetatable(run, strings);
-        metatable.setReadonly(true);
-        return metatable;
+        var stringLibrary = StringLibrary.createLibraryTable(run);
+        globals.put(run, "string", stringLibrary);
+        globals.put(run, "table", TableLibrary.createLibraryTable(run));
+        globals.put(run, "math", MathLibrary.createLibraryTable(run, random));
+        globals.put(run, "bit", BitLibrary.createLibraryTable(run));
+        globals.put(run, "cjson", JsonLibrary.createSharedLibraryTable(run));
+        globals.put(run, "cmsgpack", MessagePackLibrary.createLibraryTable(run));
+        globals.put(run, "struct", StructLibrary.createLibraryTable(run));
+        var stringMetatable = StringLibrary.createStringMetatable(run, stringLibrary);
+        stringMetatable.setReadonly(true);
+        return stringMetatable;
     }
 }

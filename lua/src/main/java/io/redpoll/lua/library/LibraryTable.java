@@ -11,14 +11,14 @@ final class LibraryTable {
     private final LuaRun run;
     private final LuaTable table;
 
-    /// @param capacity the initial size of the table in the reference implementation
-    LibraryTable(LuaRun run, int capacity) {
+    /// @param expectedEntryCount the initial size of the table in the reference implementation
+    LibraryTable(LuaRun run, int expectedEntryCount) {
         this.run = run;
-        this.table = new LuaTable(run, 0, capacity);
+        this.table = new LuaTable(run, 0, expectedEntryCount);
     }
 
     LibraryTable add(String name, HostFunction.Body body) {
-        run.charge(HostFunction.OBJECT_BYTES);
+        run.charge(HostFunction.OBJECT_OVERHEAD_BYTES);
         return add(name, new HostFunction(body));
     }
 

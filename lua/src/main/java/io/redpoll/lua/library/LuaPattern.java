@@ -22,46 +22,46 @@ final class LuaPattern {
     static final byte MALFORMED = 11;
 
     /// For each byte of the source. Two bytes can make a set, whose array is copied while it grows.
-    private static final int ITEM_BYTES = 46;
+    private static final int MEMORY_BYTES_PER_ITEM = 46;
 
-    private static final int LONGS_PER_SET = 4;
-    private static final String CLASS_LETTERS = "acdlpsuwxzACDLPSUWXZ";
+    private static final int LONGS_PER_BYTE_SET = 4;
+    private static final String CHARACTER_CLASS_LETTERS = "acdlpsuwxzACDLPSUWXZ";
 
     /// The set of each of these letters.
     private static final long[][] BYTE_SETS_BY_CLASS =
-            CLASS_LETTERS.chars().mapToObj(LuaPattern::byteSetOfClass).toArray(long[][]::new);
+            CHARACTER_CLASS_LETTERS.chars().mapToObj(LuaPattern::byteSetOfClass).toArray(long[][]::new);
 
     final byte[] itemKinds;
     /// For each item: `?`, `*`, `+` or `-`; 0 if it is not repeated.
-    final byte[] quantifiers;
+    final byte[] itemQuantifiers;
     /// For each item: a byte, a pair of bytes, the digit of a capture, or the offset of its set.
     final int[] itemOperands;
     /// For each set of bytes, four words of 64 bits.
-    long[] byteSets = new long[0];
-    String errorText = "";
+    long[] byteSetBitmaps = new long[0];
+    String malformedPatternMessage = "";
     final boolean isAnchored;
     /// Number of captures.
     int captureCount;
 
-    private final byte[] source;
-    private final int sourceLength;
+    private final byte[] patternText;
+    private final int patternLength;
     private int byteSetCount;
 
     /// @param mayBeAnchored whether `^` at the start is an anchor instead of a plain character
-    LuaPattern(LuaRun run, byte[] source, boolean mayBeAnchored) {
-        this.source = source;
-        this.sourceLength = lengthUntilZeroByte(source);
+    LuaPattern(LuaRun run, byte[] patternText, boolean mayBeAnchored) {
+        this.patternText = patternText;
+        this.patternLength = lengthUntilZeroByte(patternText);
         run.chargeAndHold(memoryBytes());
-        itemKinds = new byte[sourceLength + 1];
-        quantifiers = new byte[sourceLength + 1];
-        itemOperands = new int[sourceLength + 1];
+        itemKinds = new byte[patternLength + 1];
+        itemQuantifiers = new byte[patternLength + 1];
+        itemOperands = new int[patternLength + 1];
         isAnchored = mayBeAnchored && byteAt(0) == '^';
-        readItems(run, isAnchored ? 1 : 0);
+        parseItems(run, isAnchored ? 1 : 0);
     }
 
     /// An upper estimate of the pattern's memory.
     long memoryBytes() {
-        return (sourceLength + 1L) * ITEM_BYTES;
+        return (patternLength + 1L) * MEMORY_BYTES_PER_ITEM;
     }
 
     static int lengthUntilZeroByte(byte[] source) {
@@ -89,199 +89,199 @@ final class LuaPattern {
     }
 
     private int byteAt(int index) {
-        return index < sourceLength ? source[index] & 0xff : 0;
+        return index < patternLength ? patternText[index] & 0xff : 0;
     }
 
-    private void readItems(LuaRun run, int start) {
-        int from = start;
-        int item = 0;
-        while (from < sourceLength && from >= 0) {
+    private void parseItems(LuaRun run, int start) {
+        int patternOffset = start;
+        int itemIndex = 0;
+        while (patternOffset < patternLength && patternOffset >= 0) {
             run.checkpoint();
-            from = readItem(item++, from);
+            patternOffset = parseItem(itemIndex++, patternOffset);
         }
     }
 
     /// Parses one item and returns the index of the next one, -1 after an error.
-    private int readItem(int item, int from) {
-        int next = byteAt(from + 1);
-        return switch (byteAt(from)) {
+    private int parseItem(int itemIndex, int patternOffset) {
+        int nextByte = byteAt(patternOffset + 1);
+        return switch (byteAt(patternOffset)) {
             case '(' -> {
                 captureCount++;
-                itemKinds[item] = next == ')' ? OPEN_POSITION_CAPTURE : OPEN_CAPTURE;
-                yield next == ')' ? from + 2 : from + 1;
+                itemKinds[itemIndex] = nextByte == ')' ? OPEN_POSITION_CAPTURE : OPEN_CAPTURE;
+                yield nextByte == ')' ? patternOffset + 2 : patternOffset + 1;
             }
             case ')' -> {
-                itemKinds[item] = CLOSE_CAPTURE;
-                yield from + 1;
+                itemKinds[itemIndex] = CLOSE_CAPTURE;
+                yield patternOffset + 1;
             }
             case '$' -> {
-                if (from + 1 < sourceLength) {
-                    yield readSingleByteItem(item, from);
+                if (patternOffset + 1 < patternLength) {
+                    yield parseSingleByteItem(itemIndex, patternOffset);
                 }
-                itemKinds[item] = END_OF_SUBJECT;
-                yield from + 1;
+                itemKinds[itemIndex] = END_OF_SUBJECT;
+                yield patternOffset + 1;
             }
             case '%' -> {
-                if (next == 'b') {
-                    yield readBalance(item, from + 2);
+                if (nextByte == 'b') {
+                    yield parseBalancedMatch(itemIndex, patternOffset + 2);
                 }
-                if (next == 'f') {
-                    yield readFrontier(item, from + 2);
+                if (nextByte == 'f') {
+                    yield parseFrontier(itemIndex, patternOffset + 2);
                 }
-                if (next >= '0' && next <= '9') {
-                    itemKinds[item] = BACK_REFERENCE;
-                    itemOperands[item] = next;
-                    yield from + 2;
+                if (nextByte >= '0' && nextByte <= '9') {
+                    itemKinds[itemIndex] = BACK_REFERENCE;
+                    itemOperands[itemIndex] = nextByte;
+                    yield patternOffset + 2;
                 }
-                yield readSingleByteItem(item, from);
+                yield parseSingleByteItem(itemIndex, patternOffset);
             }
-            default -> readSingleByteItem(item, from);
+            default -> parseSingleByteItem(itemIndex, patternOffset);
         };
     }
 
-    private int readBalance(int item, int from) {
-        if (from + 1 >= sourceLength) {
-            return markMalformed(item, "unbalanced pattern");
+    private int parseBalancedMatch(int itemIndex, int patternOffset) {
+        if (patternOffset + 1 >= patternLength) {
+            return markMalformed(itemIndex, "unbalanced pattern");
         }
-        itemKinds[item] = BALANCED_MATCH;
-        itemOperands[item] = byteAt(from) << 8 | byteAt(from + 1);
-        return from + 2;
+        itemKinds[itemIndex] = BALANCED_MATCH;
+        itemOperands[itemIndex] = byteAt(patternOffset) << 8 | byteAt(patternOffset + 1);
+        return patternOffset + 2;
     }
 
-    private int readFrontier(int item, int from) {
-        if (byteAt(from) != '[') {
-            return markMalformed(item, "missing '[' after '%f' in pattern");
+    private int parseFrontier(int itemIndex, int patternOffset) {
+        if (byteAt(patternOffset) != '[') {
+            return markMalformed(itemIndex, "missing '[' after '%f' in pattern");
         }
-        int setEnd = endOfSet(from);
+        int setEnd = offsetAfterByteSet(patternOffset);
         if (setEnd < 0) {
-            return markMalformed(item, "malformed pattern (missing ']')");
+            return markMalformed(itemIndex, "malformed pattern (missing ']')");
         }
-        itemKinds[item] = FRONTIER;
-        itemOperands[item] = readSet(from, setEnd - 1);
+        itemKinds[itemIndex] = FRONTIER;
+        itemOperands[itemIndex] = parseByteSet(patternOffset, setEnd - 1);
         return setEnd;
     }
 
-    private int markMalformed(int item, String message) {
-        itemKinds[item] = MALFORMED;
-        errorText = message;
+    private int markMalformed(int itemIndex, String message) {
+        itemKinds[itemIndex] = MALFORMED;
+        malformedPatternMessage = message;
         return -1;
     }
 
-    private int readSingleByteItem(int item, int from) {
-        int after = from + 1;
-        switch (byteAt(from)) {
-            case '.' -> itemKinds[item] = ANY_BYTE;
+    private int parseSingleByteItem(int itemIndex, int patternOffset) {
+        int nextOffset = patternOffset + 1;
+        switch (byteAt(patternOffset)) {
+            case '.' -> itemKinds[itemIndex] = ANY_BYTE;
             case '[' -> {
-                after = endOfSet(from);
-                if (after < 0) {
-                    return markMalformed(item, "malformed pattern (missing ']')");
+                nextOffset = offsetAfterByteSet(patternOffset);
+                if (nextOffset < 0) {
+                    return markMalformed(itemIndex, "malformed pattern (missing ']')");
                 }
-                itemKinds[item] = BYTE_SET;
-                itemOperands[item] = readSet(from, after - 1);
+                itemKinds[itemIndex] = BYTE_SET;
+                itemOperands[itemIndex] = parseByteSet(patternOffset, nextOffset - 1);
             }
             case '%' -> {
-                if (after == sourceLength) {
-                    return markMalformed(item, "malformed pattern (ends with '%')");
+                if (nextOffset == patternLength) {
+                    return markMalformed(itemIndex, "malformed pattern (ends with '%')");
                 }
-                readClass(item, byteAt(after++));
+                parseCharacterClass(itemIndex, byteAt(nextOffset++));
             }
             default -> {
-                itemKinds[item] = LITERAL_BYTE;
-                itemOperands[item] = byteAt(from);
+                itemKinds[itemIndex] = LITERAL_BYTE;
+                itemOperands[itemIndex] = byteAt(patternOffset);
             }
         }
-        switch (byteAt(after)) {
-            case '?', '*', '+', '-' -> quantifiers[item] = (byte) byteAt(after++);
+        switch (byteAt(nextOffset)) {
+            case '?', '*', '+', '-' -> itemQuantifiers[itemIndex] = (byte) byteAt(nextOffset++);
             default -> {}
         }
-        return after;
+        return nextOffset;
     }
 
-    private void readClass(int item, int letter) {
+    private void parseCharacterClass(int itemIndex, int letter) {
         if (isClassLetter(letter)) {
-            itemKinds[item] = BYTE_SET;
-            itemOperands[item] = newSet();
-            addClass(itemOperands[item], letter);
+            itemKinds[itemIndex] = BYTE_SET;
+            itemOperands[itemIndex] = allocateByteSet();
+            addCharacterClassToSet(itemOperands[itemIndex], letter);
         } else {
-            itemKinds[item] = LITERAL_BYTE;
-            itemOperands[item] = letter;
+            itemKinds[itemIndex] = LITERAL_BYTE;
+            itemOperands[itemIndex] = letter;
         }
     }
 
-    /// The index after the set that begins at `from`, or -1 if it is not closed.
-    private int endOfSet(int from) {
-        int index = from + 1;
+    /// The index after the set that begins at `patternOffset`, or -1 if it is not closed.
+    private int offsetAfterByteSet(int patternOffset) {
+        int index = patternOffset + 1;
         if (byteAt(index) == '^') {
             index++;
         }
         do {
-            if (index >= sourceLength) {
+            if (index >= patternLength) {
                 return -1;
             }
-            if (byteAt(index++) == '%' && index < sourceLength) {
+            if (byteAt(index++) == '%' && index < patternLength) {
                 index++;
             }
         } while (byteAt(index) != ']');
         return index + 1;
     }
 
-    private int newSet() {
-        int set = LONGS_PER_SET * byteSetCount++;
-        if (set == byteSets.length) {
-            byteSets = Arrays.copyOf(byteSets, set + LONGS_PER_SET * (1 + byteSetCount / 2));
+    private int allocateByteSet() {
+        int bitmapOffset = LONGS_PER_BYTE_SET * byteSetCount++;
+        if (bitmapOffset == byteSetBitmaps.length) {
+            byteSetBitmaps = Arrays.copyOf(byteSetBitmaps, bitmapOffset + LONGS_PER_BYTE_SET * (1 + byteSetCount / 2));
         }
-        return set;
+        return bitmapOffset;
     }
 
-    /// @param closingBracket index of the closing bracket
-    private int readSet(int from, int closingBracket) {
-        int set = newSet();
-        int index = from + 1;
+    /// @param closingBracketOffset index of the closing bracket
+    private int parseByteSet(int patternOffset, int closingBracketOffset) {
+        int bitmapOffset = allocateByteSet();
+        int index = patternOffset + 1;
         boolean isNegated = byteAt(index) == '^';
         if (isNegated) {
             index++;
         }
-        for (; index < closingBracket; index++) {
+        for (; index < closingBracketOffset; index++) {
             if (byteAt(index) == '%') {
-                addClass(set, byteAt(++index));
-            } else if (byteAt(index + 1) == '-' && index + 2 < closingBracket) {
-                addRange(set, byteAt(index), byteAt(index + 2));
+                addCharacterClassToSet(bitmapOffset, byteAt(++index));
+            } else if (byteAt(index + 1) == '-' && index + 2 < closingBracketOffset) {
+                addByteRangeToSet(bitmapOffset, byteAt(index), byteAt(index + 2));
                 index += 2;
             } else {
-                add(set, byteAt(index));
+                add(bitmapOffset, byteAt(index));
             }
         }
         if (isNegated) {
-            for (int i = set; i < set + LONGS_PER_SET; i++) {
-                byteSets[i] = ~byteSets[i];
+            for (int i = bitmapOffset; i < bitmapOffset + LONGS_PER_BYTE_SET; i++) {
+                byteSetBitmaps[i] = ~byteSetBitmaps[i];
             }
         }
-        return set;
+        return bitmapOffset;
     }
 
-    private void add(int set, int c) {
-        byteSets[set + (c >> 6)] |= 1L << c;
+    private void add(int bitmapOffset, int c) {
+        byteSetBitmaps[bitmapOffset + (c >> 6)] |= 1L << c;
     }
 
-    private void addRange(int set, int first, int last) {
+    private void addByteRangeToSet(int bitmapOffset, int first, int last) {
         for (int c = first; c <= last; c = (c | 63) + 1) {
-            byteSets[set + (c >> 6)] |= (-1L << c) & (-1L >>> (63 - Math.min(last, c | 63)));
+            byteSetBitmaps[bitmapOffset + (c >> 6)] |= (-1L << c) & (-1L >>> (63 - Math.min(last, c | 63)));
         }
     }
 
-    private void addClass(int set, int letter) {
+    private void addCharacterClassToSet(int bitmapOffset, int letter) {
         if (!isClassLetter(letter)) {
-            add(set, letter);
+            add(bitmapOffset, letter);
             return;
         }
-        var members = BYTE_SETS_BY_CLASS[CLASS_LETTERS.indexOf(letter)];
-        for (int i = 0; i < LONGS_PER_SET; i++) {
-            byteSets[set + i] |= members[i];
+        var members = BYTE_SETS_BY_CLASS[CHARACTER_CLASS_LETTERS.indexOf(letter)];
+        for (int i = 0; i < LONGS_PER_BYTE_SET; i++) {
+            byteSetBitmaps[bitmapOffset + i] |= members[i];
         }
     }
 
     private static long[] byteSetOfClass(int letter) {
-        var members = new long[LONGS_PER_SET];
+        var members = new long[LONGS_PER_BYTE_SET];
         for (int c = 0; c < 256; c++) {
             members[c >> 6] |= isOfClass(c, letter) ? 1L << c : 0;
         }
@@ -289,7 +289,7 @@ final class LuaPattern {
     }
 
     private static boolean isClassLetter(int letter) {
-        return CLASS_LETTERS.indexOf(letter) >= 0;
+        return CHARACTER_CLASS_LETTERS.indexOf(letter) >= 0;
     }
 
     /// Whether a character belongs to a class. As in the C locale, only ASCII characters belong to any.

@@ -13,13 +13,13 @@ import java.util.function.DoubleUnaryOperator;
 public final class MathLibrary {
     private static final double RADIANS_PER_DEGREE = Math.PI / 180.0;
 
-    private final RandomSequence random;
+    private final RandomSequence randomSequence;
 
-    private MathLibrary(RandomSequence random) {
-        this.random = random;
+    private MathLibrary(RandomSequence randomSequence) {
+        this.randomSequence = randomSequence;
     }
 
-    public static LuaTable open(LuaRun run, RandomSequence random) {
+    public static LuaTable createLibraryTable(LuaRun run, RandomSequence random) {
         var library = new MathLibrary(random);
         var fmod = new HostFunction(MathLibrary::fmod);
         return new LibraryTable(run, 28)
@@ -61,13 +61,13 @@ public final class MathLibrary {
         return unaryFunction(operator, LuaNumbers.NEGATIVE_NAN);
     }
 
-    /// @param undefinedResult the NaN that the C library returns for an argument outside the function's domain.
-    ///     Its sign matters, because scripts can print it
-    private static HostFunction.Body unaryFunction(DoubleUnaryOperator operator, double undefinedResult) {
+    /// @param resultOutsideDomain the NaN that the C library returns for an argument outside the function's
+    ///     domain. Its sign matters, because scripts can print it
+    private static HostFunction.Body unaryFunction(DoubleUnaryOperator operator, double resultOutsideDomain) {
         return call -> {
             double x = call.numberArgument(1);
             double result = operator.applyAsDouble(x);
-            call.push(Double.isNaN(result) ? (Double.isNaN(x) ? x : undefinedResult) : result);
+            call.push(Double.isNaN(result) ? (Double.isNaN(x) ? x : resultOutsideDomain) : result);
         };
     }
 
@@ -119,7 +119,7 @@ public final class MathLibrary {
 
     private static void max(HostCall call) {
         double max = call.numberArgument(1);
-        for (int i = 2; i <= call.count(); i++) {
+        for (int i = 2; i <= call.argumentCount(); i++) {
             double x = call.numberArgument(i);
             max = x > max ? x : max;
         }
@@ -128,7 +128,7 @@ public final class MathLibrary {
 
     private static void min(HostCall call) {
         double min = call.numberArgument(1);
-        for (int i = 2; i <= call.count(); i++) {
+        for (int i = 2; i <= call.argumentCount(); i++) {
             double x = call.numberArgument(i);
             min = x < min ? x : min;
         }
@@ -137,14 +137,15 @@ public final class MathLibrary {
 
     private static void modf(HostCall call) {
         double x = call.numberArgument(1);
-        double whole = x < 0 ? Math.ceil(x) : Math.floor(x);
-        call.push(whole);
-        call.push(Double.isInfinite(x) ? Math.copySign(0.0, x) : Double.isNaN(x) ? x : Math.copySign(x - whole, x));
+        double integerPart = x < 0 ? Math.ceil(x) : Math.floor(x);
+        call.push(integerPart);
+        call.push(
+                Double.isInfinite(x) ? Math.copySign(0.0, x) : Double.isNaN(x) ? x : Math.copySign(x - integerPart, x));
     }
 
     private void random(HostCall call) {
-        double fraction = random.next();
-        switch (call.count()) {
+        double fraction = randomSequence.next();
+        switch (call.argumentCount()) {
             case 0 -> call.push(fraction);
             case 1 -> {
                 int max = call.int32Argument(1);

@@ -9,10 +9,10 @@ import io.redpoll.lua.LuaTable;
 public final class MessagePackLibrary {
     private MessagePackLibrary() {}
 
-    public static LuaTable open(LuaRun run) {
+    public static LuaTable createLibraryTable(LuaRun run) {
         return new LibraryTable(run, 0)
                 .add("pack", MessagePackLibrary::pack)
-                .add("unpack", call -> unpack(call, 0, 0, call.count()))
+                .add("unpack", call -> unpack(call, 0, 0, call.argumentCount()))
                 .add("unpack_one", call -> unpack(call, 1, call.integerArgument(2, 0), 1))
                 .add("unpack_limit", MessagePackLibrary::unpackLimit)
                 .add("_NAME", LuaString.of("cmsgpack"))
@@ -23,46 +23,46 @@ public final class MessagePackLibrary {
     }
 
     private static void pack(HostCall call) {
-        if (call.count() == 0) {
+        if (call.argumentCount() == 0) {
             throw call.argumentError(0, "MessagePack pack needs input.");
         }
-        if (!call.tryReserveResults(call.count())) {
+        if (!call.tryReserveResults(call.argumentCount())) {
             throw call.argumentError(0, "Too many arguments for MessagePack pack.");
         }
         var writer = new MessagePackWriter(call.run());
-        for (int i = 1; i <= call.count(); i++) {
+        for (int i = 1; i <= call.argumentCount(); i++) {
             writer.write(call.at(i), 0);
         }
         call.push(writer.output().toLuaString());
     }
 
     private static void unpackLimit(HostCall call) {
-        long limit = call.integerArgument(2);
-        unpack(call, limit, call.integerArgument(3, 0), 1);
+        long valueCountMax = call.integerArgument(2);
+        unpack(call, valueCountMax, call.integerArgument(3, 0), 1);
     }
 
-    /// Unpacks up to `limit` values, starting at `offset`. If both are 0, unpacks all values, and does not return the
-    /// next offset.
+    /// Unpacks up to `valueCountMax` values, starting at `startOffset`. If both are 0, unpacks all values, and
+    /// does not return the next offset.
     ///
     /// @param argumentCount number of arguments on the reference implementation's stack
-    private static void unpack(HostCall call, long limit, long offset, int argumentCount) {
+    private static void unpack(HostCall call, long valueCountMax, long startOffset, int argumentCount) {
         var packed = call.stringArgument(1);
         int length = packed.length();
-        if (offset < 0 || limit < 0) {
+        if (startOffset < 0 || valueCountMax < 0) {
             throw call.error(
-                    "Invalid request to unpack with offset of " + (int) offset + " and limit of " + length + ".");
+                    "Invalid request to unpack with offset of " + (int) startOffset + " and limit of " + length + ".");
         }
-        if (offset > length) {
-            throw call.error("Start offset " + (int) offset + " greater than input length " + length + ".");
+        if (startOffset > length) {
+            throw call.error("Start offset " + (int) startOffset + " greater than input length " + length + ".");
         }
-        boolean unpacksAll = limit == 0 && offset == 0;
-        var reader = new MessagePackReader(call, packed.bytes(), (int) offset, argumentCount);
-        long countMax = unpacksAll ? Integer.MAX_VALUE : limit;
+        boolean unpacksAll = valueCountMax == 0 && startOffset == 0;
+        var reader = new MessagePackReader(call, packed.bytes(), (int) startOffset, argumentCount);
+        long countMax = unpacksAll ? Integer.MAX_VALUE : valueCountMax;
         for (int i = 0; i < countMax && reader.hasMore(); i++) {
             reader.pushNextValue();
         }
         if (!unpacksAll) {
-            call.prependResult(reader.hasMore() ? (double) reader.position() : -1.0);
+            call.prependResult(reader.hasMore() ? (double) reader.readOffset() : -1.0);
         }
     }
 }

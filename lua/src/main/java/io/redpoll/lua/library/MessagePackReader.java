@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /// Reads values from MessagePack. Nested values are kept in a list, not on Java's stack. The nesting limit is that of
 /// the reference implementation's stack. Lengths in the input are checked against the number of bytes.
 final class MessagePackReader {
-    private static final int STACK_SLOTS_MAX = 8000;
+    private static final int LUA_STACK_SLOTS_MAX = 8000;
     private static final String TOO_MANY_VALUES_MESSAGE =
             "too many return values at once; use unpack_one or unpack_limit instead.";
 
@@ -18,11 +18,11 @@ final class MessagePackReader {
         final LuaTable table;
         final boolean isMap;
         long remainingElements;
-        int nextIndex = 1;
-        boolean hasKey;
+        int nextArrayIndex = 1;
+        boolean hasPendingKey;
 
         @Nullable
-        Object key;
+        Object pendingKey;
 
         Container(LuaTable table, boolean isMap, long remainingElements) {
             this.table = table;
@@ -31,31 +31,31 @@ final class MessagePackReader {
         }
 
         /// How many stack slots the reference implementation uses for this container while its next element is read.
-        int stackSlots() {
-            return isMap && !hasKey ? 1 : 2;
+        int luaStackSlotCount() {
+            return isMap && !hasPendingKey ? 1 : 2;
         }
     }
 
     private final HostCall call;
-    private final byte[] packed;
-    private final ArrayDeque<Container> containers = new ArrayDeque<>();
-    private int position;
-    private int usedStackSlots;
+    private final byte[] packedBytes;
+    private final ArrayDeque<Container> openContainers = new ArrayDeque<>();
+    private int readOffset;
+    private int usedLuaStackSlots;
 
     /// @param argumentCount number of values that are already on the stack
-    MessagePackReader(HostCall call, byte[] packed, int from, int argumentCount) {
+    MessagePackReader(HostCall call, byte[] packedBytes, int startOffset, int argumentCount) {
         this.call = call;
-        this.packed = packed;
-        this.position = from;
-        this.usedStackSlots = argumentCount;
+        this.packedBytes = packedBytes;
+        this.readOffset = startOffset;
+        this.usedLuaStackSlots = argumentCount;
     }
 
     boolean hasMore() {
-        return position < packed.length;
+        return readOffset < packedBytes.length;
     }
 
-    int position() {
-        return position;
+    int readOffset() {
+        return readOffset;
     }
 
     /// Reads one value and pushes it. A table is pushed, and added to its parent, before it is filled, so that its
@@ -63,28 +63,28 @@ final class MessagePackReader {
     void pushNextValue() {
         do {
             call.run().checkpoint();
-            requireBytes(1);
-            checkStack(TOO_MANY_VALUES_MESSAGE);
+            requireRemainingBytes(1);
+            requireFreeStackSlot(TOO_MANY_VALUES_MESSAGE);
             readElement();
-        } while (!containers.isEmpty());
-        usedStackSlots++;
+        } while (!openContainers.isEmpty());
+        usedLuaStackSlots++;
     }
 
-    private void checkStack(String errorDetail) {
-        if (usedStackSlots + 1 > STACK_SLOTS_MAX) {
+    private void requireFreeStackSlot(String errorDetail) {
+        if (usedLuaStackSlots + 1 > LUA_STACK_SLOTS_MAX) {
             throw call.error("stack overflow (" + errorDetail + ")");
         }
     }
 
-    private void requireBytes(long count) {
-        if (packed.length - position < count) {
+    private void requireRemainingBytes(long count) {
+        if (packedBytes.length - readOffset < count) {
             throw call.error("Missing bytes in input.");
         }
     }
 
     private void readElement() {
-        int tag = packed[position] & 0xff;
-        switch (tag) {
+        int formatByte = packedBytes[readOffset] & 0xff;
+        switch (formatByte) {
             case 0xc0 -> finishScalar(null);
             case 0xc2 -> finishScalar(false);
             case 0xc3 -> finishScalar(true);
@@ -104,76 +104,76 @@ final class MessagePackReader {
             case 0xdd -> beginContainer(false, readBigEndian(4));
             case 0xde -> beginContainer(true, readBigEndian(2));
             case 0xdf -> beginContainer(true, readBigEndian(4));
-            default -> readFixFormat(tag);
+            default -> readFixFormat(formatByte);
         }
     }
 
-    private void readFixFormat(int tag) {
-        if (tag < 0x80) {
-            finishScalar((double) tag);
-        } else if (tag >= 0xe0) {
-            finishScalar((double) (byte) tag);
-        } else if (tag >= 0xc0) {
+    private void readFixFormat(int formatByte) {
+        if (formatByte < 0x80) {
+            finishScalar((double) formatByte);
+        } else if (formatByte >= 0xe0) {
+            finishScalar((double) (byte) formatByte);
+        } else if (formatByte >= 0xc0) {
             throw call.error("Bad data format in input.");
-        } else if (tag >= 0xa0) {
-            readString(tag & 0x1f);
+        } else if (formatByte >= 0xa0) {
+            readString(formatByte & 0x1f);
         } else {
-            beginContainer(tag < 0x90, tag & 0xf);
+            beginContainer(formatByte < 0x90, formatByte & 0xf);
         }
     }
 
     /// Reads a big-endian number after the tag.
     private long readBigEndian(int byteCount) {
-        requireBytes(byteCount + 1L);
+        requireRemainingBytes(byteCount + 1L);
         long value = 0;
         for (int i = 1; i <= byteCount; i++) {
-            value = value << 8 | (packed[position + i] & 0xff);
+            value = value << 8 | (packedBytes[readOffset + i] & 0xff);
         }
-        position += byteCount;
+        readOffset += byteCount;
         return value;
     }
 
     private void finishScalar(@Nullable Object value) {
-        position++;
+        readOffset++;
         addValue(value);
     }
 
     private void readString(long length) {
-        requireBytes(length + 1);
+        requireRemainingBytes(length + 1);
         call.run().chargeString(length);
-        int from = position + 1;
-        position = from + (int) length;
-        addValue(LuaString.copyOf(packed, from, position));
+        int from = readOffset + 1;
+        readOffset = from + (int) length;
+        addValue(LuaString.copyOf(packedBytes, from, readOffset));
     }
 
-    private void beginContainer(boolean isMap, long count) {
-        position++;
+    private void beginContainer(boolean isMap, long elementCount) {
+        readOffset++;
         var table = new LuaTable(call.run(), 0, 0);
-        usedStackSlots++;
+        usedLuaStackSlots++;
         if (!isMap) {
-            checkStack("in function mp_decode_to_lua_array");
+            requireFreeStackSlot("in function mp_decode_to_lua_array");
         }
-        usedStackSlots--;
-        if (count == 0) {
+        usedLuaStackSlots--;
+        if (elementCount == 0) {
             addValue(table);
             return;
         }
         addToParent(table);
-        var container = new Container(table, isMap, count);
-        containers.push(container);
-        usedStackSlots += container.stackSlots();
+        var container = new Container(table, isMap, elementCount);
+        openContainers.push(container);
+        usedLuaStackSlots += container.luaStackSlotCount();
     }
 
     /// Adds a new table to its parent. If the parent is a map that waits for a key, the table is its key.
     private void addToParent(LuaTable table) {
-        var parent = containers.peek();
+        var parent = openContainers.peek();
         if (parent == null) {
             call.push(table);
         } else if (!parent.isMap) {
-            parent.table.put(call.run(), parent.nextIndex, table);
-        } else if (parent.hasKey) {
-            if (isValidKey(parent.key)) {
-                parent.table.put(call.run(), parent.key, table);
+            parent.table.put(call.run(), parent.nextArrayIndex, table);
+        } else if (parent.hasPendingKey) {
+            if (isValidKey(parent.pendingKey)) {
+                parent.table.put(call.run(), parent.pendingKey, table);
             } else {
                 call.push(table); // so that its memory counts until the error is raised
             }
@@ -190,28 +190,31 @@ final class MessagePackReader {
 
     /// Adds a complete value to its container. If that completes the container, continues with the container's parent.
     private void addValue(@Nullable Object value) {
-        Object complete = value;
-        for (var parent = containers.peek(); parent != null; parent = containers.peek()) {
-            usedStackSlots -= parent.stackSlots();
-            if (parent.isMap && !parent.hasKey) {
-                parent.key = complete;
-                parent.hasKey = true;
-                usedStackSlots += parent.stackSlots();
+        Object completedValue = value;
+        for (var parent = openContainers.peek(); parent != null; parent = openContainers.peek()) {
+            usedLuaStackSlots -= parent.luaStackSlotCount();
+            if (parent.isMap && !parent.hasPendingKey) {
+                parent.pendingKey = completedValue;
+                parent.hasPendingKey = true;
+                usedLuaStackSlots += parent.luaStackSlotCount();
                 return;
             }
-            parent.table.put(call.run(), parent.isMap ? parent.key : Double.valueOf(parent.nextIndex++), complete);
-            parent.hasKey = false;
-            parent.key = null;
+            parent.table.put(
+                    call.run(),
+                    parent.isMap ? parent.pendingKey : Double.valueOf(parent.nextArrayIndex++),
+                    completedValue);
+            parent.hasPendingKey = false;
+            parent.pendingKey = null;
             if (--parent.remainingElements > 0) {
-                usedStackSlots += parent.stackSlots();
+                usedLuaStackSlots += parent.luaStackSlotCount();
                 return;
             }
-            containers.pop();
-            complete = parent.table;
-            if (containers.isEmpty()) {
+            openContainers.pop();
+            completedValue = parent.table;
+            if (openContainers.isEmpty()) {
                 return;
             }
         }
-        call.push(complete);
+        call.push(completedValue);
     }
 }

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /// Writes values as MessagePack: a table whose keys are 1 to n as an array, others as a map.
 final class MessagePackWriter {
     /// Tables that are nested more deeply become nil.
-    private static final int NESTING_MAX = 16;
+    private static final int NESTING_DEPTH_MAX = 16;
 
     private final LuaRun run;
     private final ByteText output;
@@ -22,18 +22,18 @@ final class MessagePackWriter {
         return output;
     }
 
-    void write(@Nullable Object value, int level) {
+    void write(@Nullable Object value, int nestingDepth) {
         run.checkpoint();
         switch (value) {
-            case LuaString string -> write(string);
+            case LuaString string -> writeString(string);
             case Boolean flag -> output.add(flag ? 0xc3 : 0xc2);
-            case Double number -> write(number.doubleValue());
-            case LuaTable table when level < NESTING_MAX -> write(table, level);
+            case Double number -> writeNumber(number.doubleValue());
+            case LuaTable table when nestingDepth < NESTING_DEPTH_MAX -> writeTable(table, nestingDepth);
             case null, default -> output.add(0xc0);
         }
     }
 
-    private void write(LuaString string) {
+    private void writeString(LuaString string) {
         int length = string.length();
         if (length < 32) {
             output.add(0xa0 | length);
@@ -47,14 +47,14 @@ final class MessagePackWriter {
         output.add(string);
     }
 
-    private void writeTagged(int tag, long value, int bytes) {
-        output.add(tag).addInteger(value, bytes, true);
+    private void writeTagged(int tag, long value, int byteCount) {
+        output.add(tag).addInteger(value, byteCount, true);
     }
 
-    private void write(double number) {
-        long whole = (long) number;
-        if (whole == number && number < 0x1p63) {
-            write(whole);
+    private void writeNumber(double number) {
+        long integer = (long) number;
+        if (integer == number && number < 0x1p63) {
+            writeInteger(integer);
         } else if ((float) number == number) {
             writeTagged(0xca, Float.floatToRawIntBits((float) number), 4);
         } else {
@@ -62,53 +62,53 @@ final class MessagePackWriter {
         }
     }
 
-    private void write(long whole) {
-        if (whole >= 0) {
-            writeUnsigned(whole);
-        } else if (whole >= -32) {
-            output.add((int) whole);
-        } else if (whole >= Byte.MIN_VALUE) {
-            writeTagged(0xd0, whole, 1);
-        } else if (whole >= Short.MIN_VALUE) {
-            writeTagged(0xd1, whole, 2);
-        } else if (whole >= Integer.MIN_VALUE) {
-            writeTagged(0xd2, whole, 4);
+    private void writeInteger(long integer) {
+        if (integer >= 0) {
+            writeUnsigned(integer);
+        } else if (integer >= -32) {
+            output.add((int) integer);
+        } else if (integer >= Byte.MIN_VALUE) {
+            writeTagged(0xd0, integer, 1);
+        } else if (integer >= Short.MIN_VALUE) {
+            writeTagged(0xd1, integer, 2);
+        } else if (integer >= Integer.MIN_VALUE) {
+            writeTagged(0xd2, integer, 4);
         } else {
-            writeTagged(0xd3, whole, 8);
+            writeTagged(0xd3, integer, 8);
         }
     }
 
-    private void writeUnsigned(long whole) {
-        if (whole <= 0x7f) {
-            output.add((int) whole);
-        } else if (whole <= 0xff) {
-            writeTagged(0xcc, whole, 1);
-        } else if (whole <= 0xffff) {
-            writeTagged(0xcd, whole, 2);
-        } else if (whole <= 0xffff_ffffL) {
-            writeTagged(0xce, whole, 4);
+    private void writeUnsigned(long integer) {
+        if (integer <= 0x7f) {
+            output.add((int) integer);
+        } else if (integer <= 0xff) {
+            writeTagged(0xcc, integer, 1);
+        } else if (integer <= 0xffff) {
+            writeTagged(0xcd, integer, 2);
+        } else if (integer <= 0xffff_ffffL) {
+            writeTagged(0xce, integer, 4);
         } else {
-            writeTagged(0xcf, whole, 8);
+            writeTagged(0xcf, integer, 8);
         }
     }
 
-    private void write(LuaTable table, int level) {
-        int count = countIfArray(table);
+    private void writeTable(LuaTable table, int nestingDepth) {
+        int count = lengthIfArray(table);
         if (count < 0) {
-            writeMap(table, level);
+            writeMap(table, nestingDepth);
             return;
         }
         writeContainerHeader(0x90, 0xdc, count);
         for (int i = 1; i <= count; i++) {
-            write(table.get(i), level + 1);
+            write(table.get(i), nestingDepth + 1);
         }
     }
 
     /// The number of keys if they are 1 to n, otherwise -1.
-    private int countIfArray(LuaTable table) {
+    private int lengthIfArray(LuaTable table) {
         int count = 0;
         int indexMax = 0;
-        for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
+        for (int slot = table.nextOccupiedSlot(-1); slot >= 0; slot = table.nextOccupiedSlot(slot)) {
             run.checkpoint();
             if (!(table.keyAt(slot) instanceof Double key) || key <= 0 || key.intValue() != key) {
                 return -1;
@@ -119,25 +119,25 @@ final class MessagePackWriter {
         return indexMax == count ? count : -1;
     }
 
-    private void writeMap(LuaTable table, int level) {
+    private void writeMap(LuaTable table, int nestingDepth) {
         int count = 0;
-        for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
+        for (int slot = table.nextOccupiedSlot(-1); slot >= 0; slot = table.nextOccupiedSlot(slot)) {
             count++;
         }
         writeContainerHeader(0x80, 0xde, count);
-        for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
-            write(table.keyAt(slot), level + 1);
-            write(table.valueAt(slot), level + 1);
+        for (int slot = table.nextOccupiedSlot(-1); slot >= 0; slot = table.nextOccupiedSlot(slot)) {
+            write(table.keyAt(slot), nestingDepth + 1);
+            write(table.valueAt(slot), nestingDepth + 1);
         }
     }
 
-    private void writeContainerHeader(int shortTag, int tag, int count) {
+    private void writeContainerHeader(int fixFormatTag, int length16Tag, int count) {
         if (count <= 0xf) {
-            output.add(shortTag | count);
+            output.add(fixFormatTag | count);
         } else if (count <= 0xffff) {
-            writeTagged(tag, count, 2);
+            writeTagged(length16Tag, count, 2);
         } else {
-            writeTagged(tag + 1, count, 4);
+            writeTagged(length16Tag + 1, count, 4);
         }
     }
 }

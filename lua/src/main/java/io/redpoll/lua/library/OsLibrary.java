@@ -13,7 +13,7 @@ public final class OsLibrary {
     /// Creates the library's table.
     ///
     /// @param nanoClock a monotonic clock
-    public static LuaTable open(LuaRun run, LongSupplier nanoClock) {
+    public static LuaTable createLibraryTable(LuaRun run, LongSupplier nanoClock) {
         return new LibraryTable(run, 1)
                 .add("clock", call -> call.push(Math.floor(nanoClock.getAsLong() / 1e3) / MICROSECONDS_PER_SECOND))
                 .table();

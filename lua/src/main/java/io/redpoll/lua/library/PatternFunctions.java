@@ -15,51 +15,51 @@ import org.jspecify.annotations.Nullable;
 ///
 /// Parsed short patterns are cached.
 final class PatternFunctions {
-    private static final int CACHE_SIZE = 128;
-    private static final int CACHED_LENGTH_MAX = 64;
+    private static final int CACHED_PATTERNS_MAX = 128;
+    private static final int CACHED_PATTERN_BYTES_MAX = 64;
     private static final int BYTES_BETWEEN_CHECKPOINTS = 1 << 16;
 
     private record CachedPattern(LuaString source, boolean mayBeAnchored, LuaPattern pattern) {}
 
     /// Written without locks, because entries are immutable and a lost one is only parsed again.
-    private final @Nullable CachedPattern[] cache = new CachedPattern[CACHE_SIZE];
+    private final @Nullable CachedPattern[] patternCache = new CachedPattern[CACHED_PATTERNS_MAX];
 
-    private LuaPattern parsePattern(HostCall call, LuaString source, boolean mayBeAnchored) {
-        if (source.length() > CACHED_LENGTH_MAX || call.run().isRepeatable()) {
-            return new LuaPattern(call.run(), source.bytes(), mayBeAnchored);
+    private LuaPattern findCachedOrParsePattern(HostCall call, LuaString patternText, boolean mayBeAnchored) {
+        if (patternText.length() > CACHED_PATTERN_BYTES_MAX || call.run().isRepeatable()) {
+            return new LuaPattern(call.run(), patternText.bytes(), mayBeAnchored);
         }
-        int hash = source.hashCode();
-        int cacheIndex = (hash ^ hash >>> 7) & (CACHE_SIZE - 1);
-        var cached = cache[cacheIndex];
-        if (cached == null || cached.mayBeAnchored != mayBeAnchored || !cached.source.equals(source)) {
-            var pattern = new LuaPattern(call.run(), source.bytes(), mayBeAnchored);
-            cached = new CachedPattern(source, mayBeAnchored, pattern);
-            cache[cacheIndex] = cached;
+        int hash = patternText.hashCode();
+        int cacheIndex = (hash ^ hash >>> 7) & (CACHED_PATTERNS_MAX - 1);
+        var cached = patternCache[cacheIndex];
+        if (cached == null || cached.mayBeAnchored != mayBeAnchored || !cached.source.equals(patternText)) {
+            var pattern = new LuaPattern(call.run(), patternText.bytes(), mayBeAnchored);
+            cached = new CachedPattern(patternText, mayBeAnchored, pattern);
+            patternCache[cacheIndex] = cached;
         }
         return cached.pattern;
     }
 
     void find(HostCall call) {
-        search(call, true);
+        findOrMatch(call, true);
     }
 
     void match(HostCall call) {
-        search(call, false);
+        findOrMatch(call, false);
     }
 
-    private void search(HostCall call, boolean isFind) {
+    private void findOrMatch(HostCall call, boolean isFind) {
         var subject = call.stringArgument(1);
-        var source = call.stringArgument(2);
+        var patternText = call.stringArgument(2);
         long position = StringLibrary.absolutePosition(call.integerArgument(3, 1), subject.length()) - 1;
         int start = (int) Math.clamp(position, 0L, subject.length());
-        if (isFind && (LuaValues.isTrue(call.at(4)) || LuaPattern.hasNoSpecialCharacters(source.bytes()))) {
-            findPlain(call, subject, source, start);
+        if (isFind && (LuaValues.isTrue(call.at(4)) || LuaPattern.hasNoSpecialCharacters(patternText.bytes()))) {
+            findPlain(call, subject, patternText, start);
             return;
         }
-        var pattern = parsePattern(call, source, true);
+        var pattern = findCachedOrParsePattern(call, patternText, true);
         var match = new PatternMatch(call, subject, pattern);
-        int last = pattern.isAnchored ? start : subject.length();
-        for (int at = start; at <= last; at++) {
+        int lastStartOffset = pattern.isAnchored ? start : subject.length();
+        for (int at = start; at <= lastStartOffset; at++) {
             int end = match.matchAt(at);
             if (end >= 0) {
                 if (isFind) {
@@ -74,12 +74,12 @@ final class PatternFunctions {
     }
 
     private static void findPlain(HostCall call, LuaString subject, LuaString needle, int start) {
-        int found = indexOf(call, subject.bytes(), needle.bytes(), start);
-        if (found < 0) {
+        int matchOffset = indexOf(call, subject.bytes(), needle.bytes(), start);
+        if (matchOffset < 0) {
             call.push(null);
         } else {
-            call.push(found + 1.0);
-            call.push((double) found + needle.length());
+            call.push(matchOffset + 1.0);
+            call.push((double) matchOffset + needle.length());
         }
     }
 
@@ -88,19 +88,19 @@ final class PatternFunctions {
             return start;
         }
         byte first = needle[0];
-        int last = subject.length - needle.length;
-        int compared = 0;
-        for (int at = start; at <= last; at++) {
+        int lastStartOffset = subject.length - needle.length;
+        int bytesSinceCheckpoint = 0;
+        for (int at = start; at <= lastStartOffset; at++) {
             if (subject[at] == first) {
                 int mismatch = Arrays.mismatch(subject, at, at + needle.length, needle, 0, needle.length);
                 if (mismatch < 0) {
                     return at;
                 }
-                compared += mismatch;
+                bytesSinceCheckpoint += mismatch;
             }
-            if (++compared > BYTES_BETWEEN_CHECKPOINTS) {
+            if (++bytesSinceCheckpoint > BYTES_BETWEEN_CHECKPOINTS) {
                 call.run().checkpoint();
-                compared = 0;
+                bytesSinceCheckpoint = 0;
             }
         }
         return -1;
@@ -108,10 +108,11 @@ final class PatternFunctions {
 
     void gmatch(HostCall call) {
         var subject = call.stringArgument(1);
-        var source = call.stringArgument(2);
-        var pattern = parsePattern(call, source, false);
+        var patternText = call.stringArgument(2);
+        var pattern = findCachedOrParsePattern(call, patternText, false);
         var matches = new Matches(subject, pattern);
-        var iterator = new HostFunction(matches::next, subject, source, new KeptBytes(pattern.memoryBytes()));
+        var iterator =
+                new HostFunction(matches::pushNextMatch, subject, patternText, new KeptBytes(pattern.memoryBytes()));
         call.run().charge(iterator.heapBytes() + pattern.memoryBytes());
         call.push(iterator);
     }
@@ -120,19 +121,19 @@ final class PatternFunctions {
     private static final class Matches {
         private final LuaString subject;
         private final LuaPattern pattern;
-        private int nextStart;
+        private int nextSearchOffset;
 
         Matches(LuaString subject, LuaPattern pattern) {
             this.subject = subject;
             this.pattern = pattern;
         }
 
-        void next(HostCall call) {
+        void pushNextMatch(HostCall call) {
             var match = new PatternMatch(call, subject, pattern);
-            for (int at = nextStart; at <= subject.length(); at++) {
+            for (int at = nextSearchOffset; at <= subject.length(); at++) {
                 int end = match.matchAt(at);
                 if (end >= 0) {
-                    nextStart = end == at ? end + 1 : end;
+                    nextSearchOffset = end == at ? end + 1 : end;
                     match.pushCaptures(at, end, true);
                     return;
                 }
@@ -142,7 +143,7 @@ final class PatternFunctions {
 
     void gsub(HostCall call) {
         var subject = call.stringArgument(1);
-        var source = call.stringArgument(2);
+        var patternText = call.stringArgument(2);
         var replacementValue = call.at(3);
         int countMax = call.int32Argument(4, subject.length() + 1);
         if (!(replacementValue instanceof Double
@@ -151,10 +152,10 @@ final class PatternFunctions {
                 || replacementValue instanceof LuaTable)) {
             throw call.argumentError(3, "string/function/table expected");
         }
-        var pattern = parsePattern(call, source, true);
+        var pattern = findCachedOrParsePattern(call, patternText, true);
         var replacement = new Replacement(call, subject, pattern, replacementValue);
         int count = replacement.run(countMax);
-        call.push(replacement.result.toLuaString());
+        call.push(replacement.resultText.toLuaString());
         call.push((double) count);
     }
 
@@ -165,20 +166,20 @@ final class PatternFunctions {
         private final boolean isAnchored;
         private final @Nullable Object replacementValue;
         /// The given string or number, null for a table or a function.
-        private final @Nullable LuaString template;
+        private final @Nullable LuaString replacementTemplate;
         private final boolean isTemplateLiteral;
-        private final PatternMatch match;
-        final ByteText result;
+        private final PatternMatch matcher;
+        final ByteText resultText;
 
         Replacement(HostCall call, LuaString subject, LuaPattern pattern, Object replacementValue) {
             this.call = call;
             this.subject = subject.bytes();
             this.isAnchored = pattern.isAnchored;
             this.replacementValue = replacementValue;
-            this.template = call.run().asString(replacementValue);
-            this.isTemplateLiteral = template != null && hasNoEscapes(template.bytes());
-            this.match = new PatternMatch(call, subject, pattern);
-            this.result = new ByteText(call.run(), subject.length() + 16L);
+            this.replacementTemplate = call.run().asString(replacementValue);
+            this.isTemplateLiteral = replacementTemplate != null && hasNoEscapes(replacementTemplate.bytes());
+            this.matcher = new PatternMatch(call, subject, pattern);
+            this.resultText = new ByteText(call.run(), subject.length() + 16L);
         }
 
         private static boolean hasNoEscapes(byte[] template) {
@@ -191,18 +192,18 @@ final class PatternFunctions {
         }
 
         int run(int countMax) {
-            int count = 0;
-            int at = 0;
-            while (count < countMax) {
-                int end = match.matchAt(at);
+            int replacementCount = 0;
+            int subjectOffset = 0;
+            while (replacementCount < countMax) {
+                int end = matcher.matchAt(subjectOffset);
                 if (end >= 0) {
-                    count++;
-                    add(at, end);
+                    replacementCount++;
+                    add(subjectOffset, end);
                 }
-                if (end > at) {
-                    at = end;
-                } else if (at < subject.length) {
-                    result.add(subject[at++]);
+                if (end > subjectOffset) {
+                    subjectOffset = end;
+                } else if (subjectOffset < subject.length) {
+                    resultText.add(subject[subjectOffset++]);
                 } else {
                     break;
                 }
@@ -210,17 +211,17 @@ final class PatternFunctions {
                     break;
                 }
             }
-            result.add(subject, at, subject.length);
-            return count;
+            resultText.add(subject, subjectOffset, subject.length);
+            return replacementCount;
         }
 
         private void add(int start, int end) {
-            if (template == null) {
+            if (replacementTemplate == null) {
                 appendComputedReplacement(start, end);
             } else if (isTemplateLiteral) {
-                result.add(template);
+                resultText.add(replacementTemplate);
             } else {
-                appendExpandedTemplate(template.bytes(), start, end);
+                appendExpandedTemplate(replacementTemplate.bytes(), start, end);
             }
         }
 
@@ -228,21 +229,21 @@ final class PatternFunctions {
         /// byte.
         private void appendExpandedTemplate(byte[] template, int start, int end) {
             call.run().checkpoint();
-            int at = 0;
-            while (at < template.length) {
-                int c = template[at++];
+            int templateOffset = 0;
+            while (templateOffset < template.length) {
+                int c = template[templateOffset++];
                 if (c != '%') {
-                    result.add(c);
+                    resultText.add(c);
                     continue;
                 }
-                int escaped = at < template.length ? template[at] : 0;
-                at++;
+                int escaped = templateOffset < template.length ? template[templateOffset] : 0;
+                templateOffset++;
                 if (escaped < '0' || escaped > '9') {
-                    result.add(escaped);
+                    resultText.add(escaped);
                 } else if (escaped == '0') {
-                    result.add(subject, start, end);
+                    resultText.add(subject, start, end);
                 } else {
-                    appendValue(match.captureValue(escaped - '1', start, end));
+                    appendValue(matcher.captureValue(escaped - '1', start, end));
                 }
             }
         }
@@ -252,14 +253,14 @@ final class PatternFunctions {
             if (LuaValues.isTrue(value)) {
                 appendValue(value);
             } else {
-                result.add(subject, start, end);
+                resultText.add(subject, start, end);
             }
         }
 
         private @Nullable Object computeReplacement(int start, int end) {
             return replacementValue instanceof LuaTable
-                    ? LuaCalls.index(call, replacementValue, match.captureValue(0, start, end))
-                    : LuaCalls.callBack(call, replacementValue, match.captures(start, end));
+                    ? LuaCalls.index(call, replacementValue, matcher.captureValue(0, start, end))
+                    : LuaCalls.callFromHost(call, replacementValue, matcher.captureValues(start, end));
         }
 
         private void appendValue(@Nullable Object value) {
@@ -267,7 +268,7 @@ final class PatternFunctions {
             if (string == null) {
                 throw call.error("invalid replacement value (a " + LuaValues.typeName(value) + ")");
             }
-            result.add(string);
+            resultText.add(string);
         }
     }
 }

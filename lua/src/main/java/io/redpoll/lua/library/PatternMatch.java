@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 final class PatternMatch {
     private static final int CAPTURES_MAX = 32;
     /// The maximum recursion depth of a match. Each item with a quantifier and each capture adds one level.
-    private static final int DEPTH_MAX = 200;
+    private static final int RECURSION_DEPTH_MAX = 200;
     private static final int NO_MATCH = -1;
     private static final int UNFINISHED_CAPTURE = -1;
     private static final int POSITION_CAPTURE = -2;
@@ -20,10 +20,10 @@ final class PatternMatch {
     private final byte[] subject;
     private final LuaPattern pattern;
     private final byte[] itemKinds;
-    private final byte[] quantifiers;
+    private final byte[] itemQuantifiers;
     private final int[] itemOperands;
-    private final long[] byteSets;
-    private final int[] captureStarts;
+    private final long[] byteSetBitmaps;
+    private final int[] captureStartOffsets;
     private final int[] captureLengths;
     private int captureCount;
     private int recursionDepth;
@@ -34,12 +34,12 @@ final class PatternMatch {
         this.subject = subject.bytes();
         this.pattern = pattern;
         this.itemKinds = pattern.itemKinds;
-        this.quantifiers = pattern.quantifiers;
+        this.itemQuantifiers = pattern.itemQuantifiers;
         this.itemOperands = pattern.itemOperands;
-        this.byteSets = pattern.byteSets;
-        int captures = Math.min(pattern.captureCount, CAPTURES_MAX);
-        this.captureStarts = new int[captures];
-        this.captureLengths = new int[captures];
+        this.byteSetBitmaps = pattern.byteSetBitmaps;
+        int captureCapacity = Math.min(pattern.captureCount, CAPTURES_MAX);
+        this.captureStartOffsets = new int[captureCapacity];
+        this.captureLengths = new int[captureCapacity];
     }
 
     /// The end of a match that begins at `start`, or -1.
@@ -49,186 +49,195 @@ final class PatternMatch {
         return matchFrom(start, 0);
     }
 
-    private void countStep() {
+    private void countStepAndCheckpointIfDue() {
         if (--stepsUntilCheckpoint < 0) {
             call.run().checkpoint();
             stepsUntilCheckpoint = STEPS_BETWEEN_CHECKPOINTS;
         }
     }
 
-    private int matchFrom(int start, int firstItem) {
-        if (++recursionDepth > DEPTH_MAX) {
+    private int matchFrom(int start, int firstItemIndex) {
+        if (++recursionDepth > RECURSION_DEPTH_MAX) {
             throw call.error("pattern too complex");
         }
-        int result = matchItems(start, firstItem);
+        int matchEnd = matchItems(start, firstItemIndex);
         recursionDepth--;
-        return result;
+        return matchEnd;
     }
 
-    private int matchItems(int start, int firstItem) {
-        int at = start;
-        int item = firstItem;
+    private int matchItems(int start, int firstItemIndex) {
+        int subjectOffset = start;
+        int itemIndex = firstItemIndex;
         while (true) {
-            countStep();
-            switch (itemKinds[item]) {
+            countStepAndCheckpointIfDue();
+            switch (itemKinds[itemIndex]) {
                 case LuaPattern.END_OF_PATTERN -> {
-                    return at;
+                    return subjectOffset;
                 }
                 case LuaPattern.END_OF_SUBJECT -> {
-                    return at == subject.length ? at : NO_MATCH;
+                    return subjectOffset == subject.length ? subjectOffset : NO_MATCH;
                 }
                 case LuaPattern.OPEN_CAPTURE -> {
-                    return openCapture(at, item + 1, UNFINISHED_CAPTURE);
+                    return openCapture(subjectOffset, itemIndex + 1, UNFINISHED_CAPTURE);
                 }
                 case LuaPattern.OPEN_POSITION_CAPTURE -> {
-                    return openCapture(at, item + 1, POSITION_CAPTURE);
+                    return openCapture(subjectOffset, itemIndex + 1, POSITION_CAPTURE);
                 }
                 case LuaPattern.CLOSE_CAPTURE -> {
-                    return closeCapture(at, item + 1);
+                    return closeCapture(subjectOffset, itemIndex + 1);
                 }
-                case LuaPattern.BALANCED_MATCH -> at = matchBalanced(at, itemOperands[item]);
-                case LuaPattern.FRONTIER -> at = isFrontier(at, itemOperands[item]) ? at : NO_MATCH;
-                case LuaPattern.BACK_REFERENCE -> at = matchBackReference(at, itemOperands[item] - '1');
-                case LuaPattern.MALFORMED -> throw call.error(pattern.errorText);
+                case LuaPattern.BALANCED_MATCH -> subjectOffset = matchBalanced(subjectOffset, itemOperands[itemIndex]);
+                case LuaPattern.FRONTIER ->
+                    subjectOffset = isFrontier(subjectOffset, itemOperands[itemIndex]) ? subjectOffset : NO_MATCH;
+                case LuaPattern.BACK_REFERENCE ->
+                    subjectOffset = matchBackReference(subjectOffset, itemOperands[itemIndex] - '1');
+                case LuaPattern.MALFORMED -> throw call.error(pattern.malformedPatternMessage);
                 default -> {
-                    switch (quantifiers[item]) {
-                        case 0 -> at = matchesByteAt(at, item) ? at + 1 : NO_MATCH;
+                    switch (itemQuantifiers[itemIndex]) {
+                        case 0 ->
+                            subjectOffset = matchesByteAt(subjectOffset, itemIndex) ? subjectOffset + 1 : NO_MATCH;
                         case '?' -> {
-                            int found = matchesByteAt(at, item) ? matchFrom(at + 1, item + 1) : NO_MATCH;
-                            if (found != NO_MATCH) {
-                                return found;
+                            int matchEnd = matchesByteAt(subjectOffset, itemIndex)
+                                    ? matchFrom(subjectOffset + 1, itemIndex + 1)
+                                    : NO_MATCH;
+                            if (matchEnd != NO_MATCH) {
+                                return matchEnd;
                             }
                         }
                         case '*' -> {
-                            return matchGreedy(at, item);
+                            return matchGreedy(subjectOffset, itemIndex);
                         }
                         case '+' -> {
-                            return matchesByteAt(at, item) ? matchGreedy(at + 1, item) : NO_MATCH;
+                            return matchesByteAt(subjectOffset, itemIndex)
+                                    ? matchGreedy(subjectOffset + 1, itemIndex)
+                                    : NO_MATCH;
                         }
                         default -> {
-                            return matchLazy(at, item);
+                            return matchLazy(subjectOffset, itemIndex);
                         }
                     }
                 }
             }
-            if (at == NO_MATCH) {
+            if (subjectOffset == NO_MATCH) {
                 return NO_MATCH;
             }
-            item++;
+            itemIndex++;
         }
     }
 
-    private boolean matchesByteAt(int at, int item) {
-        if (at >= subject.length) {
+    private boolean matchesByteAt(int subjectOffset, int itemIndex) {
+        if (subjectOffset >= subject.length) {
             return false;
         }
-        int c = subject[at] & 0xff;
-        return switch (itemKinds[item]) {
-            case LuaPattern.LITERAL_BYTE -> c == itemOperands[item];
-            case LuaPattern.BYTE_SET -> isInSet(c, itemOperands[item]);
+        int c = subject[subjectOffset] & 0xff;
+        return switch (itemKinds[itemIndex]) {
+            case LuaPattern.LITERAL_BYTE -> c == itemOperands[itemIndex];
+            case LuaPattern.BYTE_SET -> isInSet(c, itemOperands[itemIndex]);
             default -> true;
         };
     }
 
-    private boolean isInSet(int c, int set) {
-        return (byteSets[set + (c >> 6)] >>> c & 1) != 0;
+    private boolean isInSet(int c, int bitmapOffset) {
+        return (byteSetBitmaps[bitmapOffset + (c >> 6)] >>> c & 1) != 0;
     }
 
-    private int matchGreedy(int from, int item) {
-        int at = from;
-        while (matchesByteAt(at, item)) {
-            countStep();
-            at++;
+    private int matchGreedy(int startOffset, int itemIndex) {
+        int subjectOffset = startOffset;
+        while (matchesByteAt(subjectOffset, itemIndex)) {
+            countStepAndCheckpointIfDue();
+            subjectOffset++;
         }
-        for (; at >= from; at--) {
-            int found = matchFrom(at, item + 1);
-            if (found != NO_MATCH) {
-                return found;
+        for (; subjectOffset >= startOffset; subjectOffset--) {
+            int matchEnd = matchFrom(subjectOffset, itemIndex + 1);
+            if (matchEnd != NO_MATCH) {
+                return matchEnd;
             }
         }
         return NO_MATCH;
     }
 
-    private int matchLazy(int from, int item) {
-        for (int at = from; ; at++) {
-            int found = matchFrom(at, item + 1);
-            if (found != NO_MATCH) {
-                return found;
+    private int matchLazy(int startOffset, int itemIndex) {
+        for (int at = startOffset; ; at++) {
+            int matchEnd = matchFrom(at, itemIndex + 1);
+            if (matchEnd != NO_MATCH) {
+                return matchEnd;
             }
-            if (!matchesByteAt(at, item)) {
+            if (!matchesByteAt(at, itemIndex)) {
                 return NO_MATCH;
             }
         }
     }
 
-    private int matchBalanced(int from, int pair) {
-        int opening = pair >> 8;
-        int closing = pair & 0xff;
-        if (from >= subject.length || (subject[from] & 0xff) != opening) {
+    private int matchBalanced(int startOffset, int packedDelimiters) {
+        int opening = packedDelimiters >> 8;
+        int closing = packedDelimiters & 0xff;
+        if (startOffset >= subject.length || (subject[startOffset] & 0xff) != opening) {
             return NO_MATCH;
         }
-        int open = 1;
-        for (int at = from + 1; at < subject.length; at++) {
-            countStep();
+        int nestingDepth = 1;
+        for (int at = startOffset + 1; at < subject.length; at++) {
+            countStepAndCheckpointIfDue();
             int c = subject[at] & 0xff;
             if (c == closing) {
-                if (--open == 0) {
+                if (--nestingDepth == 0) {
                     return at + 1;
                 }
             } else if (c == opening) {
-                open++;
+                nestingDepth++;
             }
         }
         return NO_MATCH;
     }
 
-    private boolean isFrontier(int at, int set) {
-        int before = at == 0 ? 0 : subject[at - 1] & 0xff;
-        int after = at == subject.length ? 0 : subject[at] & 0xff;
-        return !isInSet(before, set) && isInSet(after, set);
+    private boolean isFrontier(int subjectOffset, int bitmapOffset) {
+        int previousByte = subjectOffset == 0 ? 0 : subject[subjectOffset - 1] & 0xff;
+        int nextByte = subjectOffset == subject.length ? 0 : subject[subjectOffset] & 0xff;
+        return !isInSet(previousByte, bitmapOffset) && isInSet(nextByte, bitmapOffset);
     }
 
-    private int openCapture(int at, int nextItem, int length) {
+    private int openCapture(int subjectOffset, int nextItemIndex, int captureKindMarker) {
         if (captureCount >= CAPTURES_MAX) {
             throw call.error("too many captures");
         }
-        captureStarts[captureCount] = at;
-        captureLengths[captureCount] = length;
+        captureStartOffsets[captureCount] = subjectOffset;
+        captureLengths[captureCount] = captureKindMarker;
         captureCount++;
-        int found = matchFrom(at, nextItem);
-        if (found == NO_MATCH) {
+        int matchEnd = matchFrom(subjectOffset, nextItemIndex);
+        if (matchEnd == NO_MATCH) {
             captureCount--;
         }
-        return found;
+        return matchEnd;
     }
 
-    private int closeCapture(int at, int nextItem) {
-        int capture = captureCount - 1;
-        while (capture >= 0 && captureLengths[capture] != UNFINISHED_CAPTURE) {
-            capture--;
+    private int closeCapture(int subjectOffset, int nextItemIndex) {
+        int captureIndex = captureCount - 1;
+        while (captureIndex >= 0 && captureLengths[captureIndex] != UNFINISHED_CAPTURE) {
+            captureIndex--;
         }
-        if (capture < 0) {
+        if (captureIndex < 0) {
             throw call.error("invalid pattern capture");
         }
-        captureLengths[capture] = at - captureStarts[capture];
-        int found = matchFrom(at, nextItem);
-        if (found == NO_MATCH) {
-            captureLengths[capture] = UNFINISHED_CAPTURE;
+        captureLengths[captureIndex] = subjectOffset - captureStartOffsets[captureIndex];
+        int matchEnd = matchFrom(subjectOffset, nextItemIndex);
+        if (matchEnd == NO_MATCH) {
+            captureLengths[captureIndex] = UNFINISHED_CAPTURE;
         }
-        return found;
+        return matchEnd;
     }
 
-    private int matchBackReference(int at, int capture) {
-        if (capture < 0 || capture >= captureCount || captureLengths[capture] == UNFINISHED_CAPTURE) {
+    private int matchBackReference(int subjectOffset, int captureIndex) {
+        if (captureIndex < 0 || captureIndex >= captureCount || captureLengths[captureIndex] == UNFINISHED_CAPTURE) {
             throw call.error("invalid capture index");
         }
-        int length = captureLengths[capture];
-        int start = captureStarts[capture];
-        if (length < 0 || length > subject.length - at) {
+        int length = captureLengths[captureIndex];
+        int start = captureStartOffsets[captureIndex];
+        if (length < 0 || length > subject.length - subjectOffset) {
             return NO_MATCH;
         }
         stepsUntilCheckpoint -= length / BYTES_COMPARED_PER_STEP;
-        return Arrays.equals(subject, start, start + length, subject, at, at + length) ? at + length : NO_MATCH;
+        return Arrays.equals(subject, start, start + length, subject, subjectOffset, subjectOffset + length)
+                ? subjectOffset + length
+                : NO_MATCH;
     }
 
     /// Number of values of the last match: its captures or, if there are none, the match itself.
@@ -238,17 +247,20 @@ final class PatternMatch {
 
     /// A capture of the last match, counted from 0. If there are no captures, index 0 is the whole match.
     @Nullable
-    Object captureValue(int index, int start, int end) {
-        if (index >= captureCount) {
-            if (index > 0) {
+    Object captureValue(int captureIndex, int start, int end) {
+        if (captureIndex >= captureCount) {
+            if (captureIndex > 0) {
                 throw call.error("invalid capture index");
             }
             return substring(start, end);
         }
-        return switch (captureLengths[index]) {
+        return switch (captureLengths[captureIndex]) {
             case UNFINISHED_CAPTURE -> throw call.error("unfinished capture");
-            case POSITION_CAPTURE -> Double.valueOf(captureStarts[index] + 1);
-            default -> substring(captureStarts[index], captureStarts[index] + captureLengths[index]);
+            case POSITION_CAPTURE -> Double.valueOf(captureStartOffsets[captureIndex] + 1);
+            default ->
+                substring(
+                        captureStartOffsets[captureIndex],
+                        captureStartOffsets[captureIndex] + captureLengths[captureIndex]);
         };
     }
 
@@ -271,7 +283,7 @@ final class PatternMatch {
 
     /// The captures of the last match, or the match itself if there are none.
     @Nullable
-    Object[] captures(int start, int end) {
+    Object[] captureValues(int start, int end) {
         var captures = new @Nullable Object[resultCount()];
         for (int i = 0; i < captures.length; i++) {
             captures[i] = captureValue(i, start, end);

@@ -6,52 +6,52 @@ import io.redpoll.lua.LuaString;
 /// `string.format`.
 final class StringFormat {
     /// Strings from this length on are written without padding, unless a precision shortens them.
-    private static final int UNPADDED_LENGTH_MIN = 100;
+    private static final int UNFORMATTED_STRING_BYTES_MIN = 100;
 
     private StringFormat() {}
 
     static void format(HostCall call) {
         byte[] format = call.stringArgument(1).bytes();
         var text = new ByteText(call.run());
-        int argument = 1;
-        int at = 0;
-        while (at < format.length) {
-            byte c = format[at++];
+        int argumentNumber = 1;
+        int formatOffset = 0;
+        while (formatOffset < format.length) {
+            byte c = format[formatOffset++];
             if (c != '%') {
                 text.add(c);
-            } else if (at < format.length && format[at] == '%') {
-                text.add(format[at++]);
+            } else if (formatOffset < format.length && format[formatOffset] == '%') {
+                text.add(format[formatOffset++]);
             } else {
-                if (++argument > call.count()) {
-                    throw call.argumentError(argument, "no value");
+                if (++argumentNumber > call.argumentCount()) {
+                    throw call.argumentError(argumentNumber, "no value");
                 }
-                var directive = parseDirective(call, format, at);
-                write(call, text, directive, argument);
-                at = directive.end();
+                var directive = parseDirective(call, format, formatOffset);
+                writeArgument(call, text, directive, argumentNumber);
+                formatOffset = directive.endOffset();
             }
         }
         call.push(text.toLuaString());
     }
 
-    private static FormatDirective parseDirective(HostCall call, byte[] format, int from) {
+    private static FormatDirective parseDirective(HostCall call, byte[] format, int flagsOffset) {
         try {
-            return new FormatDirective(format, from);
+            return new FormatDirective(format, flagsOffset);
         } catch (FormatDirective.Malformed malformed) {
-            throw call.error(malformed.errorText);
+            throw call.error(malformed.errorMessage);
         }
     }
 
-    private static void write(HostCall call, ByteText text, FormatDirective directive, int argument) {
+    private static void writeArgument(HostCall call, ByteText text, FormatDirective directive, int argumentNumber) {
         switch (directive.conversionLetter()) {
-            case 'c' -> directive.writeCharacter(text, toInt(call.numberArgument(argument)) & 0xff);
-            case 'd', 'i' -> directive.writeSigned(text, HostCall.toInteger(call.numberArgument(argument)));
-            case 'o', 'u', 'x', 'X' -> directive.writeUnsigned(text, toUnsigned(call.numberArgument(argument)));
+            case 'c' -> directive.writeCharacter(text, toInt(call.numberArgument(argumentNumber)) & 0xff);
+            case 'd', 'i' -> directive.writeSigned(text, HostCall.toInteger(call.numberArgument(argumentNumber)));
+            case 'o', 'u', 'x', 'X' -> directive.writeUnsigned(text, toUnsigned(call.numberArgument(argumentNumber)));
             case 'e', 'E', 'f', 'g', 'G' ->
-                directive.writeFloat(text, call.run().withRepeatableNanSign(call.numberArgument(argument)));
-            case 'q' -> writeQuoted(text, call.stringArgument(argument));
+                directive.writeFloat(text, call.run().withRepeatableNanSign(call.numberArgument(argumentNumber)));
+            case 'q' -> writeQuoted(text, call.stringArgument(argumentNumber));
             case 's' -> {
-                var string = call.stringArgument(argument);
-                if (directive.hasPrecision() || string.length() < UNPADDED_LENGTH_MIN) {
+                var string = call.stringArgument(argumentNumber);
+                if (directive.hasPrecision() || string.length() < UNFORMATTED_STRING_BYTES_MIN) {
                     directive.writeString(text, string.bytes());
                 } else {
                     text.add(string);

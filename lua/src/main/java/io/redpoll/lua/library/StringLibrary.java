@@ -13,7 +13,7 @@ public final class StringLibrary {
     private StringLibrary() {}
 
     /// Creates the library's table, and uses it as the metatable of the run's strings.
-    public static LuaTable open(LuaRun run) {
+    public static LuaTable createLibraryTable(LuaRun run) {
         var patterns = new PatternFunctions();
         var gmatch = new HostFunction(patterns::gmatch);
         var table = new LibraryTable(run, 15)
@@ -33,12 +33,12 @@ public final class StringLibrary {
                 .add("sub", StringLibrary::sub)
                 .add("upper", call -> convertCase(call, 'a', 'z', -' '))
                 .table();
-        run.setStringMetatable(createMetatable(run, table));
+        run.setStringMetatable(createStringMetatable(run, table));
         return table;
     }
 
     /// A metatable through which strings have the library's functions as methods.
-    public static LuaTable createMetatable(LuaRun run, LuaTable library) {
+    public static LuaTable createStringMetatable(LuaRun run, LuaTable library) {
         return new LibraryTable(run, 1).add("__index", library).table();
     }
 
@@ -65,8 +65,8 @@ public final class StringLibrary {
     }
 
     private static void fromByteValues(HostCall call) {
-        var text = new ByteText(call.run(), call.count());
-        for (int i = 1; i <= call.count(); i++) {
+        var text = new ByteText(call.run(), call.argumentCount());
+        for (int i = 1; i <= call.argumentCount(); i++) {
             int c = call.int32Argument(i);
             if ((c & 0xff) != c) {
                 throw call.argumentError(i, "invalid value");
@@ -85,11 +85,11 @@ public final class StringLibrary {
         call.push(call.run().newString("\033Lua"));
     }
 
-    private static void convertCase(HostCall call, int from, int to, int shift) {
+    private static void convertCase(HostCall call, int firstLetter, int lastLetter, int caseOffset) {
         byte[] source = call.stringArgument(1).bytes();
         var text = new ByteText(call.run(), source.length);
         for (byte c : source) {
-            text.add(c >= from && c <= to ? c + shift : c);
+            text.add(c >= firstLetter && c <= lastLetter ? c + caseOffset : c);
         }
         call.push(text.toLuaString());
     }

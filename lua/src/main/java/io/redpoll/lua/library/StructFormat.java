@@ -13,11 +13,11 @@ final class StructFormat {
     private final HostCall call;
     private final byte[] format;
     private final int formatLength;
-    private int position;
-    private int alignment = 1;
+    private int formatOffset;
+    private int alignmentBytesMax = 1;
     private boolean isBigEndian;
-    private char option;
-    private int optionBytes;
+    private char optionLetter;
+    private int optionValueBytes;
 
     StructFormat(HostCall call, byte[] format) {
         this.call = call;
@@ -26,30 +26,30 @@ final class StructFormat {
     }
 
     /// Reads the next option and its size. Returns false at the end.
-    boolean nextOption() {
-        if (position == formatLength) {
+    boolean tryReadNextOption() {
+        if (formatOffset == formatLength) {
             return false;
         }
-        option = (char) (format[position++] & 0xff);
-        optionBytes = readSize();
+        optionLetter = (char) (format[formatOffset++] & 0xff);
+        optionValueBytes = readOptionValueBytes();
         return true;
     }
 
-    char option() {
-        return option;
+    char optionLetter() {
+        return optionLetter;
     }
 
     /// Size of the option in bytes: 0 if the format does not determine it, and for options of byte order and alignment.
-    int optionBytes() {
-        return optionBytes;
+    int optionValueBytes() {
+        return optionValueBytes;
     }
 
     boolean isBigEndian() {
         return isBigEndian;
     }
 
-    private int readSize() {
-        return switch (option) {
+    private int readOptionValueBytes() {
+        return switch (optionLetter) {
             case 'B', 'b', 'x' -> 1;
             case 'H', 'h' -> 2;
             case 'L', 'l', 'T', 'd' -> 8;
@@ -72,7 +72,7 @@ final class StructFormat {
         }
         long value = 0;
         while (isAtDigit()) {
-            value = value * 10 + format[position++] - '0';
+            value = value * 10 + format[formatOffset++] - '0';
             if (value > Integer.MAX_VALUE) {
                 throw call.error("integral size overflow");
             }
@@ -81,21 +81,21 @@ final class StructFormat {
     }
 
     private boolean isAtDigit() {
-        return position < formatLength && format[position] >= '0' && format[position] <= '9';
+        return formatOffset < formatLength && format[formatOffset] >= '0' && format[formatOffset] <= '9';
     }
 
     /// Number of zero bytes before the option at a position.
-    int paddingBytes(long position) {
-        if (optionBytes == 0 || option == 'c') {
+    int paddingBytes(long dataOffset) {
+        if (optionValueBytes == 0 || optionLetter == 'c') {
             return 0;
         }
-        int unit = Math.min(optionBytes, alignment);
-        return (unit - (int) (position & (unit - 1))) & (unit - 1);
+        int alignmentBytes = Math.min(optionValueBytes, alignmentBytesMax);
+        return (alignmentBytes - (int) (dataOffset & (alignmentBytes - 1))) & (alignmentBytes - 1);
     }
 
     /// Applies an option of byte order or alignment; any other option is an error.
     void applyLayoutOption() {
-        switch (option) {
+        switch (optionLetter) {
             case ' ' -> {}
             case '>' -> isBigEndian = true;
             case '<' -> isBigEndian = false;
@@ -104,13 +104,13 @@ final class StructFormat {
                 if (Integer.bitCount(newAlignment) != 1) {
                     throw call.error("alignment " + newAlignment + " is not a power of 2");
                 }
-                alignment = newAlignment;
+                alignmentBytesMax = newAlignment;
             }
-            default -> throw invalidOption();
+            default -> throw invalidOptionError();
         }
     }
 
-    private LuaError invalidOption() {
-        return call.argumentError(1, "invalid format option '" + option + "'");
+    private LuaError invalidOptionError() {
+        return call.argumentError(1, "invalid format option '" + optionLetter + "'");
     }
 }

@@ -10,7 +10,7 @@ import io.redpoll.lua.LuaTable;
 public final class StructLibrary {
     private StructLibrary() {}
 
-    public static LuaTable open(LuaRun run) {
+    public static LuaTable createLibraryTable(LuaRun run) {
         return new LibraryTable(run, 3)
                 .add("pack", StructLibrary::pack)
                 .add("unpack", StructLibrary::unpack)
@@ -20,54 +20,55 @@ public final class StructLibrary {
 
     private static void pack(HostCall call) {
         var format = new StructFormat(call, call.stringArgument(1).bytes());
-        var text = new ByteText(call.run());
-        int argument = 2;
-        long total = 0;
-        while (format.nextOption()) {
-            int size = format.optionBytes();
-            int padding = format.paddingBytes(total);
-            text.addRepeated(0, padding);
-            switch (format.option()) {
+        var packedBytes = new ByteText(call.run());
+        int argumentNumber = 2;
+        long packedByteCount = 0;
+        while (format.tryReadNextOption()) {
+            int byteCount = format.optionValueBytes();
+            int padding = format.paddingBytes(packedByteCount);
+            packedBytes.addRepeated(0, padding);
+            switch (format.optionLetter()) {
                 case 'b', 'B', 'h', 'H', 'l', 'L', 'T', 'i', 'I' ->
-                    text.addInteger(toInteger(numberArgument(call, argument++)), size, format.isBigEndian());
-                case 'x' -> text.add(0);
+                    packedBytes.addInteger(
+                            toInteger(numberArgument(call, argumentNumber++)), byteCount, format.isBigEndian());
+                case 'x' -> packedBytes.add(0);
                 case 'f' -> {
-                    int bits = Float.floatToRawIntBits((float) numberArgument(call, argument++));
-                    text.addInteger(bits, size, format.isBigEndian());
+                    int bits = Float.floatToRawIntBits((float) numberArgument(call, argumentNumber++));
+                    packedBytes.addInteger(bits, byteCount, format.isBigEndian());
                 }
                 case 'd' -> {
-                    long bits = Double.doubleToRawLongBits(numberArgument(call, argument++));
-                    text.addInteger(bits, size, format.isBigEndian());
+                    long bits = Double.doubleToRawLongBits(numberArgument(call, argumentNumber++));
+                    packedBytes.addInteger(bits, byteCount, format.isBigEndian());
                 }
                 case 'c', 's' -> {
-                    requireArgument(call, argument, "string");
-                    var string = call.stringArgument(argument++);
-                    size = size == 0 ? string.length() : size;
-                    if (string.length() < size) {
-                        throw call.argumentError(argument, "string too short");
+                    requireArgument(call, argumentNumber, "string");
+                    var string = call.stringArgument(argumentNumber++);
+                    byteCount = byteCount == 0 ? string.length() : byteCount;
+                    if (string.length() < byteCount) {
+                        throw call.argumentError(argumentNumber, "string too short");
                     }
-                    text.add(string.bytes(), 0, size);
-                    if (format.option() == 's') {
-                        text.add(0);
-                        size++;
+                    packedBytes.add(string.bytes(), 0, byteCount);
+                    if (format.optionLetter() == 's') {
+                        packedBytes.add(0);
+                        byteCount++;
                     }
                 }
                 default -> format.applyLayoutOption();
             }
-            total += padding + (long) size;
+            packedByteCount += padding + (long) byteCount;
         }
-        call.push(text.toLuaString());
+        call.push(packedBytes.toLuaString());
     }
 
-    private static double numberArgument(HostCall call, int argument) {
-        requireArgument(call, argument, "number");
-        return call.numberArgument(argument);
+    private static double numberArgument(HostCall call, int argumentNumber) {
+        requireArgument(call, argumentNumber, "number");
+        return call.numberArgument(argumentNumber);
     }
 
     /// Raises the C library's error for a missing argument, which says that nil was given.
-    private static void requireArgument(HostCall call, int argument, String type) {
-        if (argument == call.count() + 1) {
-            throw call.argumentError(argument, type + " expected, got nil");
+    private static void requireArgument(HostCall call, int argumentNumber, String expectedTypeName) {
+        if (argumentNumber == call.argumentCount() + 1) {
+            throw call.argumentError(argumentNumber, expectedTypeName + " expected, got nil");
         }
     }
 
@@ -77,67 +78,71 @@ public final class StructLibrary {
 
     private static void unpack(HostCall call) {
         var format = new StructFormat(call, call.stringArgument(1).bytes());
-        var data = call.stringArgument(2);
-        long position = call.integerArgument(3, 1);
-        if (position == 0) {
+        var packedData = call.stringArgument(2);
+        long dataOffset = call.integerArgument(3, 1);
+        if (dataOffset == 0) {
             throw call.argumentError(3, "offset must be 1 or greater");
         }
-        position--;
-        while (format.nextOption()) {
-            position += format.paddingBytes(position);
-            checkDataLength(call, data, position, format.optionBytes());
+        dataOffset--;
+        while (format.tryReadNextOption()) {
+            dataOffset += format.paddingBytes(dataOffset);
+            checkDataLength(call, packedData, dataOffset, format.optionValueBytes());
             if (!call.tryReserveResults(2)) {
                 throw call.error("stack overflow (too many results)");
             }
-            position += unpackOption(call, format, data, (int) position);
+            dataOffset += unpackOption(call, format, packedData, (int) dataOffset);
         }
-        call.push((double) (position + 1));
+        call.push((double) (dataOffset + 1));
     }
 
-    private static void checkDataLength(HostCall call, LuaString data, long position, long size) {
-        long last = data.length() - size;
-        if (Long.compareUnsigned(size, data.length()) > 0 || Long.compareUnsigned(position, last) > 0) {
+    private static void checkDataLength(HostCall call, LuaString packedData, long dataOffset, long size) {
+        long lastValidOffset = packedData.length() - size;
+        if (Long.compareUnsigned(size, packedData.length()) > 0
+                || Long.compareUnsigned(dataOffset, lastValidOffset) > 0) {
             throw call.argumentError(2, "data string too short");
         }
     }
 
     /// Pushes the value of an option and returns its size in bytes.
-    private static int unpackOption(HostCall call, StructFormat format, LuaString data, int at) {
-        int size = format.optionBytes();
-        byte[] bytes = data.bytes();
-        switch (format.option()) {
-            case 'b', 'h', 'l', 'i' -> call.push(signExtend(readInteger(bytes, at, size, format.isBigEndian()), size));
+    private static int unpackOption(HostCall call, StructFormat format, LuaString packedData, int dataOffset) {
+        int byteCount = format.optionValueBytes();
+        byte[] bytes = packedData.bytes();
+        switch (format.optionLetter()) {
+            case 'b', 'h', 'l', 'i' ->
+                call.push(signExtend(readInteger(bytes, dataOffset, byteCount, format.isBigEndian()), byteCount));
             case 'B', 'H', 'L', 'T', 'I' ->
-                call.push(LuaNumbers.unsignedToDouble(readInteger(bytes, at, size, format.isBigEndian())));
+                call.push(LuaNumbers.unsignedToDouble(readInteger(bytes, dataOffset, byteCount, format.isBigEndian())));
             case 'x' -> {}
             case 'f' ->
-                call.push((double) Float.intBitsToFloat((int) readInteger(bytes, at, size, format.isBigEndian())));
-            case 'd' -> call.push(Double.longBitsToDouble(readInteger(bytes, at, size, format.isBigEndian())));
+                call.push((double)
+                        Float.intBitsToFloat((int) readInteger(bytes, dataOffset, byteCount, format.isBigEndian())));
+            case 'd' ->
+                call.push(Double.longBitsToDouble(readInteger(bytes, dataOffset, byteCount, format.isBigEndian())));
             case 'c' -> {
-                if (size == 0) {
-                    size = popStringLength(call, data, at);
+                if (byteCount == 0) {
+                    byteCount = popStringLength(call, packedData, dataOffset);
                 }
-                pushText(call, bytes, at, at + size);
+                pushSubstring(call, bytes, dataOffset, dataOffset + byteCount);
             }
             case 's' -> {
-                int end = indexOfZeroTerminator(call, bytes, at);
-                pushText(call, bytes, at, end);
-                size = end + 1 - at;
+                int end = indexOfZeroTerminator(call, bytes, dataOffset);
+                pushSubstring(call, bytes, dataOffset, end);
+                byteCount = end + 1 - dataOffset;
             }
             default -> format.applyLayoutOption();
         }
-        return size;
+        return byteCount;
     }
 
     /// The length of the string for the option `c0`: pops the value that was read last, which the string replaces in
     /// the results.
-    private static int popStringLength(HostCall call, LuaString data, int at) {
+    private static int popStringLength(HostCall call, LuaString packedData, int dataOffset) {
         var value = call.resultCount() == 0 ? null : LuaNumbers.asNumber(call.pop());
         if (value == null) {
             throw call.error("format 'c0' needs a previous size");
         }
         long size = StringFormat.toUnsigned(value);
-        checkDataLength(call, data, at, size);
+        checkDataLength(call, packedData, dataOffset, size);
         return (int) size;
     }
 
@@ -150,44 +155,44 @@ public final class StructLibrary {
         throw call.error("unfinished string in data");
     }
 
-    private static void pushText(HostCall call, byte[] bytes, int from, int to) {
+    private static void pushSubstring(HostCall call, byte[] bytes, int from, int to) {
         call.run().chargeString(to - from);
         call.push(LuaString.copyOf(bytes, from, to));
     }
 
-    private static long readInteger(byte[] bytes, int at, int size, boolean isBigEndian) {
+    private static long readInteger(byte[] bytes, int dataOffset, int byteCount, boolean isBigEndian) {
         long value = 0;
-        for (int i = 0; i < size; i++) {
-            value = value << 8 | (bytes[isBigEndian ? at + i : at + size - 1 - i] & 0xff);
+        for (int i = 0; i < byteCount; i++) {
+            value = value << 8 | (bytes[isBigEndian ? dataOffset + i : dataOffset + byteCount - 1 - i] & 0xff);
         }
         return value;
     }
 
-    /// Sign-extends an integer of `size` bytes. Above 8 bytes, the shift count wraps around as in the C library on
-    /// x86-64.
-    private static double signExtend(long value, int size) {
-        long mask = -1L << (size * 8 - 1);
+    /// Sign-extends an integer of `byteCount` bytes. Above 8 bytes, the shift count wraps around as in the C
+    /// library on x86-64.
+    private static double signExtend(long value, int byteCount) {
+        long mask = -1L << (byteCount * 8 - 1);
         return (value & mask) != 0 ? value | mask : value;
     }
 
     private static void size(HostCall call) {
         var format = new StructFormat(call, call.stringArgument(1).bytes());
-        long position = 0;
-        while (format.nextOption()) {
-            position += format.paddingBytes(position);
-            char option = format.option();
+        long totalBytes = 0;
+        while (format.tryReadNextOption()) {
+            totalBytes += format.paddingBytes(totalBytes);
+            char option = format.optionLetter();
             if (option == 's') {
                 throw call.argumentError(1, "option 's' has no fixed size");
             }
-            if (option == 'c' && format.optionBytes() == 0) {
+            if (option == 'c' && format.optionValueBytes() == 0) {
                 throw call.argumentError(1, "option 'c0' has no fixed size");
             }
             if (!isLetterOrDigit(option)) {
                 format.applyLayoutOption();
             }
-            position += format.optionBytes();
+            totalBytes += format.optionValueBytes();
         }
-        call.push((double) position);
+        call.push((double) totalBytes);
     }
 
     private static boolean isLetterOrDigit(char c) {

@@ -13,7 +13,7 @@ import io.redpoll.lua.LuaValues;
 public final class TableLibrary {
     private TableLibrary() {}
 
-    public static LuaTable open(LuaRun run) {
+    public static LuaTable createLibraryTable(LuaRun run) {
         return new LibraryTable(run, 9)
                 .add("concat", TableLibrary::concat)
                 .add("foreach", TableLibrary::foreach)
@@ -56,10 +56,10 @@ public final class TableLibrary {
     private static void foreach(HostCall call) {
         var table = call.table(1);
         var function = call.functionArgument(2);
-        for (int slot = table.nextSlot(-1); slot >= 0; ) {
+        for (int slot = table.nextOccupiedSlot(-1); slot >= 0; ) {
             var key = table.keyAt(slot);
             call.push(key); // so that its memory counts if the function removes it
-            var result = LuaCalls.callBack(call, function, key, table.valueAt(slot));
+            var result = LuaCalls.callFromHost(call, function, key, table.valueAt(slot));
             call.pop();
             if (result != null) {
                 call.push(result);
@@ -69,7 +69,7 @@ public final class TableLibrary {
             if (currentSlot < 0) {
                 throw new LuaError("invalid key to 'next'");
             }
-            slot = table.nextSlot(currentSlot);
+            slot = table.nextOccupiedSlot(currentSlot);
         }
     }
 
@@ -78,7 +78,7 @@ public final class TableLibrary {
         int count = table.length();
         var function = call.functionArgument(2);
         for (int i = 1; i <= count; i++) {
-            var result = LuaCalls.callBack(call, function, Double.valueOf(i), table.get(i));
+            var result = LuaCalls.callFromHost(call, function, Double.valueOf(i), table.get(i));
             if (result != null) {
                 call.push(result);
                 return;
@@ -89,7 +89,7 @@ public final class TableLibrary {
     private static void maxn(HostCall call) {
         var table = call.table(1);
         double max = 0;
-        for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
+        for (int slot = table.nextOccupiedSlot(-1); slot >= 0; slot = table.nextOccupiedSlot(slot)) {
             call.run().checkpoint();
             if (table.keyAt(slot) instanceof Double key && key > max) {
                 max = key;
@@ -100,12 +100,12 @@ public final class TableLibrary {
 
     private static void insert(HostCall call) {
         var table = call.table(1);
-        int end = table.length() + 1;
-        switch (call.count()) {
-            case 2 -> table.put(call.run(), end, call.at(2));
+        int indexAfterLast = table.length() + 1;
+        switch (call.argumentCount()) {
+            case 2 -> table.put(call.run(), indexAfterLast, call.at(2));
             case 3 -> {
                 int position = call.int32Argument(2);
-                for (int i = Math.max(end, position); i > position; i--) {
+                for (int i = Math.max(indexAfterLast, position); i > position; i--) {
                     call.run().checkpoint();
                     table.put(call.run(), i, table.get(i - 1));
                 }
@@ -117,17 +117,17 @@ public final class TableLibrary {
 
     private static void remove(HostCall call) {
         var table = call.table(1);
-        int end = table.length();
-        int position = call.int32Argument(2, end);
-        if (position < 1 || position > end) {
+        int lastIndex = table.length();
+        int position = call.int32Argument(2, lastIndex);
+        if (position < 1 || position > lastIndex) {
             return;
         }
         call.push(table.get(position));
-        for (int i = position; i < end; i++) {
+        for (int i = position; i < lastIndex; i++) {
             call.run().checkpoint();
             table.put(call.run(), i, table.get(i + 1));
         }
-        table.put(call.run(), end, null);
+        table.put(call.run(), lastIndex, null);
     }
 
     private static void setn(HostCall call) {

@@ -25,7 +25,7 @@ final class TableSort {
         var table = call.table(1);
         int count = table.length();
         var comparator = call.at(2) == null ? null : call.functionArgument(2);
-        new TableSort(call, table, comparator).sort(1, count);
+        new TableSort(call, table, comparator).quicksortRange(1, count);
     }
 
     private boolean isLess(@Nullable Object a, @Nullable Object b) {
@@ -48,7 +48,7 @@ final class TableSort {
         call.push(b);
         boolean isLess = comparator == null
                 ? LuaCalls.isLess(call, a, b)
-                : LuaValues.isTrue(LuaCalls.callBack(call, comparator, a, b));
+                : LuaValues.isTrue(LuaCalls.callFromHost(call, comparator, a, b));
         call.pop();
         call.pop();
         return isLess;
@@ -58,9 +58,9 @@ final class TableSort {
         table.put(call.run(), index, value);
     }
 
-    private void sort(int from, int to) {
-        int low = from;
-        int high = to;
+    private void quicksortRange(int firstIndex, int lastIndex) {
+        int low = firstIndex;
+        int high = lastIndex;
         while (low < high) {
             orderPair(low, high);
             if (high - low == 1) {
@@ -73,10 +73,10 @@ final class TableSort {
             }
             int pivotIndex = partition(low, middle, high);
             if (pivotIndex - low < high - pivotIndex) {
-                sort(low, pivotIndex - 1);
+                quicksortRange(low, pivotIndex - 1);
                 low = pivotIndex + 1;
             } else {
-                sort(pivotIndex + 1, high);
+                quicksortRange(pivotIndex + 1, high);
                 high = pivotIndex - 1;
             }
         }
@@ -93,15 +93,15 @@ final class TableSort {
 
     private void orderMedianOfThree(int low, int middle, int high) {
         var pivot = table.get(middle);
-        var other = table.get(low); // one variable for both ends, so that it keeps no uncounted value alive
-        if (isLess(pivot, other)) {
-            set(middle, other);
+        var endElement = table.get(low); // one variable for both ends, so that it keeps no uncounted value alive
+        if (isLess(pivot, endElement)) {
+            set(middle, endElement);
             set(low, pivot);
             return;
         }
-        other = table.get(high);
-        if (isLess(other, pivot)) {
-            set(middle, other);
+        endElement = table.get(high);
+        if (isLess(endElement, pivot)) {
+            set(middle, endElement);
             set(high, pivot);
         }
     }
@@ -136,10 +136,10 @@ final class TableSort {
             set(left, rightValue);
             set(right, leftValue);
         }
-        var last = table.get(high - 1);
+        var pivotValue = table.get(high - 1);
         var displaced = table.get(left);
         set(high - 1, displaced);
-        set(left, last);
+        set(left, pivotValue);
         return left;
     }
 

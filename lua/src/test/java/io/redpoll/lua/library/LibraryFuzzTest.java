@@ -96,7 +96,7 @@ final class LibraryFuzzTest {
         collectFunctions();
         try (var watch = Executors.newSingleThreadScheduledExecutor()) {
             var interruption = watch.scheduleAtFixedRate(
-                    () -> run.interrupt(() -> {
+                    () -> run.runAtNextCheckpoint(() -> {
                         throw new LuaError("takes too long");
                     }),
                     CALL_MS_MAX,
@@ -111,10 +111,10 @@ final class LibraryFuzzTest {
 
     private void collectFunctions() {
         var globals = run.globals();
-        for (int slot = globals.nextSlot(-1); slot >= 0; slot = globals.nextSlot(slot)) {
+        for (int slot = globals.nextOccupiedSlot(-1); slot >= 0; slot = globals.nextOccupiedSlot(slot)) {
             collect(String.valueOf(globals.keyAt(slot)), globals.valueAt(slot));
             if (globals.valueAt(slot) instanceof LuaTable library && library != globals) {
-                for (int at = library.nextSlot(-1); at >= 0; at = library.nextSlot(at)) {
+                for (int at = library.nextOccupiedSlot(-1); at >= 0; at = library.nextOccupiedSlot(at)) {
                     collect(globals.keyAt(slot) + "." + library.keyAt(at), library.valueAt(at));
                 }
             }

@@ -42,7 +42,7 @@ final class CommandArguments {
     /// @return false if an argument is neither a string nor a number
     /// @throws CommandException if the arguments together are too long
     boolean tryCopyFrom(HostCall call) {
-        int count = call.count();
+        int count = call.argumentCount();
         if (count >= RETAINED_ARGUMENTS_MAX) {
             call.run().chargeAndHold((long) HEAP_BYTES_PER_ARGUMENT * count);
         }

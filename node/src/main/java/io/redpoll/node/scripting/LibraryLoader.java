@@ -217,13 +217,13 @@ final class LibraryLoader {
     }
 
     private void registerFunction(HostCall call) {
-        if (call.count() < 1 || call.count() > 2) {
+        if (call.argumentCount() < 1 || call.argumentCount() > 2) {
             throw luaError(call, "wrong number of arguments to " + REGISTER_FUNCTION_NAME);
         }
         if (!acceptsRegistrations) {
             throw luaError(call, REGISTER_FUNCTION_NAME + " can only be called on FUNCTION LOAD command");
         }
-        var function = call.count() == 1 ? parseNamedArguments(call) : parsePositionalArguments(call);
+        var function = call.argumentCount() == 1 ? parseNamedArguments(call) : parsePositionalArguments(call);
         if (!NAME_PATTERN.matcher(function.name()).matches()) {
             throw luaError(call, "Library names" + INVALID_NAME_MESSAGE); // the same words as in Redis
         }
@@ -254,7 +254,7 @@ final class LibraryLoader {
         @Nullable LuaString description = null;
         @Nullable LuaFunction body = null;
         var flags = ScriptFlags.DECLARED_EMPTY;
-        for (int slot = given.nextSlot(-1); slot >= 0; slot = given.nextSlot(slot)) {
+        for (int slot = given.nextOccupiedSlot(-1); slot >= 0; slot = given.nextOccupiedSlot(slot)) {
             if (!(given.keyAt(slot) instanceof LuaString key)) {
                 throw luaError(call, "named argument key given to " + REGISTER_FUNCTION_NAME + " is not a string");
             }
@@ -289,7 +289,7 @@ final class LibraryLoader {
         if (!wasAlreadyAccepted && functionMetadataBytes + bytes > Functions.HEAP_BYTES_MAX) {
             throw luaError(call, "the functions' names and descriptions take too much memory");
         }
-        call.run().keepFunction(body, bytes);
+        call.run().retainFunction(body, bytes);
         functionMetadataBytes += bytes;
         return new FunctionLibrary.Function(
                 new String(name.bytes(), StandardCharsets.ISO_8859_1), body, flags, description, new ScriptHistory());

@@ -52,7 +52,7 @@ final class LibraryMemory {
 
     /// Called before a function runs. It could otherwise hide memory in variables that only other functions reach.
     void chargeToRun(LuaRun run) {
-        run.setKeptFunctions(functions);
+        run.setRetainedFunctions(functions);
     }
 
     /// Called after a function has run.

@@ -50,7 +50,7 @@ final class LuaReplyReader {
 
     private void accountHeapBytes(LuaRun run, long bytes) {
         convertedHeapBytes += bytes;
-        run.holdBytes(bytes);
+        run.adjustHostHeldBytes(bytes);
     }
 
     private @Nullable Object readValue(LuaRun run) {

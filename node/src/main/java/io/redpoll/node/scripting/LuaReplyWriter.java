@@ -90,7 +90,7 @@ final class LuaReplyWriter {
 
     private void writeMap(LuaTable map, int depth) {
         reply.map(countEntries(map));
-        for (int slot = map.nextSlot(-1); slot >= 0; slot = map.nextSlot(slot)) {
+        for (int slot = map.nextOccupiedSlot(-1); slot >= 0; slot = map.nextOccupiedSlot(slot)) {
             write(map.keyAt(slot), depth + 1);
             write(map.valueAt(slot), depth + 1);
         }
@@ -98,14 +98,14 @@ final class LuaReplyWriter {
 
     private void writeSet(LuaTable set, int depth) {
         reply.set(countEntries(set));
-        for (int slot = set.nextSlot(-1); slot >= 0; slot = set.nextSlot(slot)) {
+        for (int slot = set.nextOccupiedSlot(-1); slot >= 0; slot = set.nextOccupiedSlot(slot)) {
             write(set.keyAt(slot), depth + 1);
         }
     }
 
     private static int countEntries(LuaTable table) {
         int count = 0;
-        for (int slot = table.nextSlot(-1); slot >= 0; slot = table.nextSlot(slot)) {
+        for (int slot = table.nextOccupiedSlot(-1); slot >= 0; slot = table.nextOccupiedSlot(slot)) {
             count++;
         }
         return count;

@@ -68,7 +68,7 @@ final class RedisLibrary {
     /// @param register `redis.register_function`
     static LuaTable createTableForLibraryLoad(LuaRun run, LuaTable redis, HostFunction register) {
         var table = new LuaTable(run, 0, 16);
-        for (int slot = redis.nextSlot(-1); slot >= 0; slot = redis.nextSlot(slot)) {
+        for (int slot = redis.nextOccupiedSlot(-1); slot >= 0; slot = redis.nextOccupiedSlot(slot)) {
             if (redis.valueAt(slot) instanceof HostFunction) {
                 continue;
             }
@@ -117,7 +117,7 @@ final class RedisLibrary {
         var run = call.run();
         var running = RunningScript.of(run);
         var arguments = running.engine.arguments;
-        int count = call.count();
+        int count = call.argumentCount();
         if (count == 0) {
             return errorTable(run, "Please specify at least one argument for this redis lib call");
         }
@@ -145,7 +145,7 @@ final class RedisLibrary {
     }
 
     private static void log(HostCall call, boolean isMuted) {
-        if (call.count() < 2) {
+        if (call.argumentCount() < 2) {
             throw luaError(call, "redis.log() requires two arguments or more.");
         }
         if (!(call.at(1) instanceof Double level)) {
@@ -167,7 +167,7 @@ final class RedisLibrary {
 
     private static String joinLogMessage(HostCall call) {
         var words = new StringBuilder();
-        for (int i = 2; i <= call.count() && words.length() < LOGGED_CHARACTERS_MAX; i++) {
+        for (int i = 2; i <= call.argumentCount() && words.length() < LOGGED_CHARACTERS_MAX; i++) {
             var word = LuaNumbers.asString(call.at(i));
             if (word != null) {
                 int shownLength = Math.min(word.length(), LOGGED_CHARACTERS_MAX - words.length());
@@ -178,7 +178,7 @@ final class RedisLibrary {
     }
 
     private static void sha1hex(HostCall call) {
-        if (call.count() != 1) {
+        if (call.argumentCount() != 1) {
             throw luaError(call, "wrong number of arguments");
         }
         var text = call.run().asString(call.at(1));
@@ -187,7 +187,7 @@ final class RedisLibrary {
     }
 
     private static void errorReply(HostCall call) {
-        if (call.count() != 1 || !(call.at(1) instanceof LuaString given)) {
+        if (call.argumentCount() != 1 || !(call.at(1) instanceof LuaString given)) {
             call.push(errorTable(call.run(), "wrong number or type of arguments"));
             return;
         }
@@ -203,7 +203,7 @@ final class RedisLibrary {
     }
 
     private static void statusReply(HostCall call) {
-        if (call.count() != 1 || !(call.at(1) instanceof LuaString text)) {
+        if (call.argumentCount() != 1 || !(call.at(1) instanceof LuaString text)) {
             call.push(errorTable(call.run(), "wrong number or type of arguments"));
             return;
         }
@@ -213,7 +213,7 @@ final class RedisLibrary {
     }
 
     private static void setResp(HostCall call) {
-        if (call.count() != 1) {
+        if (call.argumentCount() != 1) {
             throw luaError(call, "redis.setresp() requires one argument.");
         }
         double version = call.numberArgument(1);
@@ -224,7 +224,7 @@ final class RedisLibrary {
     }
 
     private static void setRepl(HostCall call) {
-        if (call.count() != 1) {
+        if (call.argumentCount() != 1) {
             throw luaError(call, "redis.set_repl() requires one argument.");
         }
         double flags = call.numberArgument(1);
@@ -236,7 +236,7 @@ final class RedisLibrary {
     }
 
     private static void aclCheckCommand(HostCall call) {
-        if (call.count() == 0) {
+        if (call.argumentCount() == 0) {
             throw luaError(call, "Please specify at least one argument for this redis.acl_check_cmd() call");
         }
         var running = RunningScript.of(call.run());
@@ -245,7 +245,7 @@ final class RedisLibrary {
             if (!arguments.tryCopyFrom(call)) {
                 throw luaError(call, "redis.acl_check_cmd() command arguments must be strings or integers");
             }
-            call.push(running.calls.mayRun(arguments.slices(), call.count()));
+            call.push(running.calls.mayRun(arguments.slices(), call.argumentCount()));
         } catch (CommandException unknown) {
             throw luaError(call, "Invalid command passed to redis.acl_check_cmd()");
         } finally {

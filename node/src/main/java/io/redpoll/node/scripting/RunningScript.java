@@ -82,7 +82,7 @@ final class RunningScript {
     }
 
     static RunningScript of(LuaRun run) {
-        if (run.attachment() instanceof RunningScript running) {
+        if (run.hostAttachment() instanceof RunningScript running) {
             return running;
         }
         throw new IllegalStateException("no script runs here");

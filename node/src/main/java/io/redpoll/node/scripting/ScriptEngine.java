@@ -43,8 +43,8 @@ final class ScriptEngine {
     /// Prepares a run of a script. Only one at a time, until [#endRun].
     LuaRun newScriptRun(long memoryMax, @Nullable Object[] keys, @Nullable Object[] values) {
         var run = sharedGlobals.newRun(evalGlobals, memoryMax);
-        evalGlobals.replace(KEYS, LuaTable.of(run, keys));
-        evalGlobals.replace(ARGV, LuaTable.of(run, values));
+        evalGlobals.replaceExistingValue(KEYS, LuaTable.of(run, keys));
+        evalGlobals.replaceExistingValue(ARGV, LuaTable.of(run, values));
         return run;
     }
 
@@ -64,8 +64,8 @@ final class ScriptEngine {
     /// Drops the arguments of a script that has ended, so that they can be garbage-collected.
     void endRun() {
         quota.releaseAll();
-        evalGlobals.replace(KEYS, EMPTY_TABLE);
-        evalGlobals.replace(ARGV, EMPTY_TABLE);
+        evalGlobals.replaceExistingValue(KEYS, EMPTY_TABLE);
+        evalGlobals.replaceExistingValue(ARGV, EMPTY_TABLE);
     }
 
     /// The reply for an error that nothing caught: what went wrong, in which script, and where. In Latin-1.

@@ -23,15 +23,15 @@ final class ScriptGlobals {
 
     /// @param version the Redis version that scripts see
     ScriptGlobals(String version) {
-        var setUp = LuaRun.forSetUp();
+        var setUp = LuaRun.unlimitedForSetup();
         BaseLibrary.install(setUp, globals);
         globals.put(setUp, "pcall", BaseLibrary.pcallForErrorReplies());
         stringMetatable = Libraries.install(setUp, globals, new RandomSequence());
-        globals.put(setUp, "os", OsLibrary.open(setUp, System::nanoTime));
+        globals.put(setUp, "os", OsLibrary.createLibraryTable(setUp, System::nanoTime));
         redisTable = RedisLibrary.createTable(setUp, version);
         globals.put(setUp, "redis", redisTable);
         globals.put(setUp, "server", redisTable);
-        for (int slot = globals.nextSlot(-1); slot >= 0; slot = globals.nextSlot(slot)) {
+        for (int slot = globals.nextOccupiedSlot(-1); slot >= 0; slot = globals.nextOccupiedSlot(slot)) {
             if (globals.valueAt(slot) instanceof LuaTable library && library != globals) {
                 library.setReadonly(true);
             }
@@ -53,7 +53,7 @@ final class ScriptGlobals {
 
     /// A read-only copy of [#globalsTable()] with more variables, which all have the same value at first.
     LuaTable copyWithVariables(LuaTable value, LuaString... names) {
-        var setUp = LuaRun.forSetUp();
+        var setUp = LuaRun.unlimitedForSetup();
         var runGlobals = globals.copy();
         for (var name : names) {
             runGlobals.put(setUp, name, value);

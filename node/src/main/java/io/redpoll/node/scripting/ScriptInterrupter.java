@@ -58,7 +58,7 @@ final class ScriptInterrupter implements AutoCloseable {
         }
         if (script.isOnEventLoop && !script.wasAskedToLeaveLoop) {
             script.wasAskedToLeaveLoop = true;
-            script.luaRun.interrupt(script::abortAndRestartOnWorker);
+            script.luaRun.runAtNextCheckpoint(script::abortAndRestartOnWorker);
         } else {
             registerAsLongCommand.accept(script);
         }

@@ -119,7 +119,7 @@ public final class Scripts implements AutoCloseable {
         var run = body.createRun(engine);
         boolean holdsAllSlots = bounds.locksAllSlots() || call.session().isInMulti(); // as a transaction with a script
         var script = new RunningScript(engine, run, calls, name, body.isFunction(), call, holdsAllSlots);
-        run.attach(script);
+        run.setHostAttachment(script);
         if (acceptedQuota != null) {
             run.setQuota(acceptedQuota, ScriptQuota.UNACCOUNTED_BYTES_MAX);
         } else if (!call.isReplicatedOrReplayed()) {
@@ -209,7 +209,7 @@ public final class Scripts implements AutoCloseable {
     /// Lets scripts run without compiled code while the process is above its ceiling. At the memory limit, stops
     /// those that have run for a second. Called periodically.
     public void enforceMemoryCeiling() {
-        LuaCode.pauseCompiledFunctions(!MemoryCeiling.PROCESS.hasRoom(0));
+        LuaCode.setCompiledFunctionsPaused(!MemoryCeiling.PROCESS.hasRoom(0));
         if (isAtMemoryLimit()) {
             for (var script : runningScripts.all()) {
                 if (System.nanoTime() - script.startedNs > TimeUnit.SECONDS.toNanos(1)) {

@@ -16,7 +16,7 @@ class LuaReplyReaderTest {
         reply.integer(1);
         reply.truncate(size);
 
-        assertThrows(IllegalStateException.class, () -> new LuaReplyReader().read(LuaRun.forSetUp(), reply));
+        assertThrows(IllegalStateException.class, () -> new LuaReplyReader().read(LuaRun.unlimitedForSetup(), reply));
         reply.release();
     }
 }
